@@ -91,7 +91,7 @@ export class EntryRules implements Part {
         await tx.set(marker, true);
         if (throws) throw new RangeError('the callback fails');
       },
-      { isolation },
+      isolation === 'snapshot' ? { isolation } : {},
     );
     expectEqual(
       await rejects(result, RangeError),

@@ -99,8 +99,8 @@ export class Slots implements Part {
       await app.hesitate(prng);
       return slot;
     };
-    const isolation = prng.chance(0.3) ? 'serializable' : 'snapshot';
-    const { token, version } = await app.db.transaction(move, { isolation, ...app.drawLimits(prng) });
+    const level = prng.chance(0.5) && ({ isolation: 'snapshot' } as const);
+    const { token, version } = await app.db.transaction(move, { ...level, ...app.drawLimits(prng) });
     this.#acknowledged[token] = Math.max(this.#acknowledged[token] ?? 0, version);
   }
 

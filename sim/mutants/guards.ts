@@ -209,10 +209,33 @@ export const GUARDS: readonly Guard[] = [
     edits: [['if («a === undefined») return;\n      if (b === undefined', 'b === undefined']],
   },
   {
-    name: 'plans-not-validated',
+    name: 'queries-not-validated',
     what: 'a change of the result of a query is ignored',
     scenario: 'serializable',
-    edits: [['if («before !== undefined && after !== undefined && equalBytes(before, after)»)', 'true']],
+    edits: [['return «again.count === count && again.value === value»;', 'true']],
+  },
+  {
+    name: 'aggregates-not-validated',
+    what: 'a change of an aggregate is ignored',
+    scenario: 'serializable',
+    edits: [
+      [
+        'return «again.size === result.size && result.entries().every(([name, value]) => again.get(name) === value)»;',
+        'true',
+      ],
+    ],
+  },
+  {
+    name: 'check-misses-commit-in-flight',
+    what: 'a store that checks reads ignores the commits that it has not applied yet',
+    scenario: 'serializable',
+    edits: [['if («concurrency.lockCount === 0») return false;', 'true']],
+  },
+  {
+    name: 'check-misses-locks',
+    what: 'a store that checks reads ignores the locks of other transactions',
+    scenario: 'serializable',
+    edits: [['const lock = «record && decodeLock(record)»;', 'undefined']],
   },
   // Write conflicts and atomic commits
   {

@@ -30,6 +30,6 @@ test('simulator: detects a call that succeeds although it must fail, and one tha
   assert.match(simulate('--mutants job-any-holder,read-rejected --seeds 20 --seconds 4'), /unexplained error/);
 });
 
-test('simulator: a history has a dependency cycle without the serializable option', () => {
+test('simulator: a history has a dependency cycle under snapshot isolation', () => {
   assert.match(simulate('--mutants not-serializable --seeds 10 --seconds 4'), /dependency cycle/);
 });

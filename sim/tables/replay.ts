@@ -6,6 +6,7 @@
  * protect the rows that a condition did not select, because snapshot isolation allows phantoms. The second pass
  * executes each transaction at its start timestamp, where reads must see the snapshot plus the transaction's own
  * writes. Calls that overlap must behave as if they had run one after the other, in the order in which they were made.
+ * The third pass executes each committed serializable transaction in the same way at its commit timestamp.
  */
 import { toHex } from '@tessera/base';
 import { CheckFailure } from '../checks/check-failure.ts';
@@ -24,6 +25,7 @@ export interface Step {
 export interface TableTxn {
   readonly startTs: bigint;
   readonly isPessimistic: boolean;
+  readonly isSerializable?: boolean;
   /** The version of the definition that the client used. */
   readonly version: number;
   readonly steps: Step[];
@@ -45,6 +47,40 @@ export function replay(schema: Schema, txns: readonly TableTxn[], uniqueSinceTs:
     if (txn.startTs >= uniqueSinceTs && table.hasDuplicates('v')) fail(txn, 'the unique index byV has duplicates');
     const evictable = txn.isPessimistic ? expiredDuring(txn, committed, images) : new Set<string>();
     table.tentatively(() => replayAtStart(table, schema.columns(txn.version), txn, images, evictable));
+  }
+  replayAtCommits(schema, committed, images);
+}
+
+/** The transactions that share a commit timestamp may have any order. */
+function replayAtCommits(
+  schema: Schema,
+  committed: readonly TableTxn[],
+  images: ReadonlyMap<Step, readonly RowImage[]>,
+): void {
+  using table = new SqliteTable(schema);
+  const apply = ({ steps }: TableTxn): void => {
+    for (const step of steps) table.apply(images.get(step) ?? []);
+  };
+  for (const group of Map.groupBy(committed, ({ commitTs }) => commitTs).values()) {
+    for (const txn of group.filter(({ isSerializable }) => isSerializable)) {
+      const others = group.filter((other) => other !== txn);
+      const evictable = txn.isPessimistic ? expiredDuring(txn, committed, images) : new Set<string>();
+      // The first two passes have counted them.
+      for (const step of txn.steps) step.duplications = Number.NEGATIVE_INFINITY;
+      for (let earlier = 2 ** others.length - 1; ; earlier--) {
+        try {
+          table.tentatively(() => {
+            others.filter((_, i) => (earlier >> i) & 1).forEach(apply);
+            replayAtStart(table, schema.columns(txn.version), txn, images, evictable);
+          });
+          break;
+        } catch (error) {
+          if (!(error instanceof CheckFailure)) throw error;
+          if (earlier === 0) throw new CheckFailure('serializability', `at its commit, ${error.message}`);
+        }
+      }
+    }
+    group.forEach(apply);
   }
 }
 

@@ -40,7 +40,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'not-serializable',
-    what: 'transactions run without the serializable option',
+    what: 'transactions have only snapshot isolation by default',
     scenario: 'serializable',
     apply: () => {
       const { begin } = Client.prototype;
@@ -49,7 +49,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
       });
     },
   },
-  ...(['addKeys', 'addRange', 'addPlan'] as const).map(
+  ...(['addKeys', 'addRange'] as const).map(
     (method): Mutant => ({
       name: `unvalidated-${method.slice(3).toLowerCase()}`,
       what: `ReadSet.${method} records nothing`,

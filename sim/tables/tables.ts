@@ -112,13 +112,15 @@ export class Tables extends TxnLoad {
     const isLong = id === 0 && prng.chance(0.1);
     const commitsLate = isLong && prng.chance(0.5);
     const pessimistic = prng.chance(commitsLate ? 0.8 : 0.4);
+    const isSerializable = !isLong && prng.chance(0.6);
     await using txn = await client.begin({
+      ...(!isSerializable && { isolation: 'snapshot' }),
       pessimistic,
       asyncCommit: prng.chance(0.5),
       onePc: prng.chance(0.5),
       lockWaitMs: prng.pick([0, 50, 500]),
     });
-    const record: TableTxn = { startTs: txn.startTs, isPessimistic: pessimistic, version, steps: [] };
+    const record: TableTxn = { startTs: txn.startTs, isPessimistic: pessimistic, isSerializable, version, steps: [] };
     this.#txns.push(record);
     await txn.put(markerOf(record), '');
     const writeChance = prng.pick([0, 0.5, 0.5, 0.9]);

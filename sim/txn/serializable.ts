@@ -1,6 +1,6 @@
 /**
  * The `serializable` workload. Transactions read keys, ranges and table queries, and write other items, which invites
- * write skew and phantoms. Transactions without the option write blindly at the same time, with every commit protocol.
+ * write skew and phantoms. Transactions with snapshot isolation write blindly at the same time, with every commit protocol.
  *
  * Each write stores a unique value, so a read identifies its version. The committed transactions must have no cycle of
  * write-write, write-read and read-write dependencies (Adya, 1999). An item that a read did not return, because it was
@@ -65,10 +65,10 @@ export class Serializable extends TxnLoad {
     coreOf(client).limitBatchSize(prng.pick([1, 2, 3, Infinity]));
     const isBlind = prng.chance(0.2);
     await using txn = await client.begin({
-      isolation: isBlind ? 'snapshot' : 'serializable',
+      ...(isBlind && { isolation: 'snapshot' }),
       pessimistic: prng.chance(0.2),
       asyncCommit: prng.chance(0.5),
-      onePc: prng.chance(0.5),
+      onePc: prng.chance(0.7),
       causalConsistency: prng.chance(0.3),
       lockWaitMs: 50,
     });

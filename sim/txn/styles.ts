@@ -13,13 +13,18 @@ export interface Style {
   readonly driver: 'client' | 'protocol';
   readonly pessimistic: boolean;
   readonly mode: CommitMode;
+  /** Whether the client is given the option for snapshot isolation, which the bare protocol always has. */
+  readonly optsOut?: boolean;
 }
+
+export const isSerializable = ({ driver, optsOut }: Style): boolean => driver === 'client' && optsOut !== true;
 
 const DRIVERS = ['client', 'protocol'] as const;
 const MODES = ['two-phase', 'async', 'one-phase'] as const;
 
 export function drawStyle(prng: Prng, pessimisticShare: number): Style {
-  return { driver: prng.pick(DRIVERS), pessimistic: prng.chance(pessimisticShare), mode: prng.pick(MODES) };
+  const [driver, pessimistic] = [prng.pick(DRIVERS), prng.chance(pessimisticShare)];
+  return { driver, pessimistic, mode: prng.pick(MODES), optsOut: prng.chance(0.3) };
 }
 
 export const ALL_STYLES: readonly Style[] = DRIVERS.flatMap((driver) =>
@@ -65,6 +70,7 @@ export async function beginTxn(
     return new ProtocolTxn(session.protocol, await session.protocol.timestamp(), style, prng);
   }
   const options: BeginOptions = {
+    ...(style.optsOut === true && { isolation: 'snapshot' }),
     pessimistic: style.pessimistic,
     asyncCommit: style.mode !== 'two-phase',
     onePc: style.mode === 'one-phase',

@@ -18,6 +18,7 @@ export class TxnRecord {
   /** `aborted` until the commit starts, then `unknown` until the client receives the result. */
   fate: 'aborted' | 'unknown' | 'committed' = 'aborted';
   commitTs = 0n;
+  isSerializable = false;
 
   constructor(name: string, startTs: bigint, pessimistic: boolean) {
     this.name = name;
@@ -64,7 +65,11 @@ export class TxnHistory {
     const strange = findStranger(this.records, versions);
     if (strange !== undefined) return strange;
     for (const record of this.records) {
-      const flaw = flawOfFate(record, versions) ?? flawOfReads(record, versions) ?? flawOfWrites(record, versions);
+      const flaw =
+        flawOfFate(record, versions) ??
+        flawOfReads(record, versions) ??
+        flawOfWrites(record, versions) ??
+        flawOfSkew(record, versions);
       if (flaw !== undefined) return `transaction ${record.name} (${record.startTs}): ${flaw}`;
     }
     return undefined;
@@ -116,6 +121,20 @@ function flawOfReads({ reads, startTs, fate }: TxnRecord, versions: Versions): s
       const seen = visibleAt(all, (version) => version.commitTs < own.commitTs);
       if (seen !== value) return `locked ${key} as "${value}" and committed over "${seen}"`;
     }
+  }
+  return undefined;
+}
+
+/** A serializable writer's reads hold at its commit. Another commit at the same timestamp may precede or follow it. */
+function flawOfSkew({ isSerializable, reads, writes, startTs }: TxnRecord, versions: Versions): string | undefined {
+  const [written = ''] = writes.keys();
+  const commitTs = versions.get(written)?.find((version) => version.startTs === startTs)?.commitTs;
+  if (!isSerializable || commitTs === undefined) return undefined;
+  for (const { key, value } of reads.filter(({ ts }) => ts !== undefined)) {
+    const others = (versions.get(key) ?? []).filter((version) => version.startTs !== startTs);
+    const seen = [commitTs - 1n, commitTs].map((ts) => visibleAt(others, (version) => version.commitTs <= ts));
+    if (!seen.includes(value))
+      return `is serializable, but read ${key} as "${value}", which was "${seen[0]}" at its commit`;
   }
   return undefined;
 }

@@ -13,7 +13,7 @@ import { ClientDied, type Fleet, type Session } from './fleet.ts';
 import { type Allowances, findMvccFlaw, lockedKeys } from './mvcc-check.ts';
 import { type MvccDump, versionsOf } from './mvcc-dump.ts';
 import { TxnAborted, TxnUnknown } from './region-calls.ts';
-import { beginTxn, ended, type SimTxn, type Style, textOf } from './styles.ts';
+import { beginTxn, ended, isSerializable, type SimTxn, type Style, textOf } from './styles.ts';
 import { TxnHistory, type TxnRecord } from './txn-history.ts';
 
 export interface LoadOptions {
@@ -173,6 +173,7 @@ export abstract class TxnLoad implements Load {
     return await this.fleet.as(client, async (session) => {
       const txn = await beginTxn(session, style, prng, timeoutMs);
       const record = this.history.begin(client, txn, style.pessimistic, floor);
+      record.isSerializable = isSerializable(style);
       try {
         await body(new NotedTxn(txn, record), session);
       } catch (error) {

@@ -115,8 +115,10 @@ section(
     'N concurrent sets, each followed by a listing': ({ db, ids }) =>
       Promise.all(ids.flatMap((id) => [db.set(id, 0), db.list({ limit: 1 }).toArray()])),
     '`db.transaction` that reads once and writes': ({ db }) => db.transaction(transfer),
-    '`db.transaction`, serializable': ({ db }) =>
-      db.transaction(async (tx) => tx.set(0, await tx.get(1)), { isolation: 'serializable' }),
+    '`db.transaction` that reads one key and writes another': ({ db }) =>
+      db.transaction(async (tx) => tx.set(0, await tx.get(1))),
+    'The same with snapshot isolation': ({ db }) =>
+      db.transaction(async (tx) => tx.set(0, await tx.get(1)), { isolation: 'snapshot' }),
     'Transaction with N concurrent gets': (f) => together(f, (tx, id) => tx.get(id)),
     'Transaction with N concurrent increments': (f) => together(f, (tx, id) => tx.increment(id)),
     'Transaction with N concurrent listings': (f) => together(f, (tx, start) => tx.list({ start, limit: 1 }).toArray()),

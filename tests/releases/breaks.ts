@@ -9,6 +9,13 @@ interface Break {
 
 export const BREAKS: readonly Break[] = [
   {
+    change:
+      'Transactions are serializable by default, so they also run again or fail if what they have only read changes.',
+    upgrade:
+      "Pass isolation: 'snapshot' where a write may rest on outdated reads, and retry ReadConflictError after begin().",
+    findings: [],
+  },
+  {
     change: '`client.snapshot(ts)` rejects a timestamp that PD has not issued yet.',
     upgrade: 'Call `client.snapshot()` for the current state, and take other timestamps from snapshots or commits.',
     findings: [],

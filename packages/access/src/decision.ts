@@ -21,6 +21,8 @@ export interface Grant {
 export interface KeyOrRange {
   readonly start: Uint8Array;
   readonly end: Uint8Array | undefined;
+  /** Set if a request that writes other keys only reads these. */
+  readonly isRead?: boolean;
 }
 
 /**
@@ -78,9 +80,10 @@ export function decide(who: Who, path: string, rule: Rule | undefined, keys?: It
   if (usable.length === 0) return lacks(need, `--${need}-namespace NAME, --${need}-table [NAME] or --${need} [PREFIX]`);
   if (keys === undefined) return DEPENDS;
   for (const range of keys) {
-    if (usable.some(({ prefix }) => covers(prefix, range))) continue;
+    const [role, grants] = range.isRead === true ? (['read', who.grants] as const) : [need, usable];
+    if (grants.some(({ prefix }) => covers(prefix, range))) continue;
     const granted = who.grants.map(({ prefix }) => prefix);
-    return lacks(`${need} for ${describeKeys(range)}`, optionFor(need, range.start, granted));
+    return lacks(`${role} for ${describeKeys(range)}`, optionFor(role, range.start, granted));
   }
   return YES;
 }

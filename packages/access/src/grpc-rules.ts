@@ -16,7 +16,7 @@ import { Cluster, KV, Lease, Maintenance, Watch } from '@tessera/proto/etcdserve
 import { Health } from '@tessera/proto/grpc.health.v1';
 import { ImportSST } from '@tessera/proto/import_sstpb';
 import { Keyspace } from '@tessera/proto/keyspacepb';
-import type { RawBatchPutRequest, RawCASRequest, RawPutRequest } from '@tessera/proto/kvrpcpb';
+import type { RawBatchPutRequest, RawCASRequest, RawPutRequest, ReadCheck } from '@tessera/proto/kvrpcpb';
 import { LogBackup } from '@tessera/proto/logbackup';
 import { MetaStorage } from '@tessera/proto/meta_storagepb';
 import { RangeCommand, type RangeFenceStep } from '@tessera/proto/metapb';
@@ -101,10 +101,17 @@ const LOCKS: readonly Row[] = [
   keyed('read', Tikv.KvScanLock, between),
 ];
 
-/** A fence for another command than a deletion can also hold back the watches of its whole region. */
+/** A fence for a flashback, an import or a restore can also hold back the watches of its whole region. */
 function fenced(step: RangeFenceStep | undefined): KeyOrRange[] {
   if (step === undefined) return [];
-  return step.command === RangeCommand.Deletion ? ranges(step) : between(ALL_KEYS);
+  const isLocal = step.command === RangeCommand.Deletion || step.command === RangeCommand.Transaction;
+  return isLocal ? ranges(step) : between(ALL_KEYS);
+}
+
+const asRead = (range: KeyOrRange): KeyOrRange => ({ ...range, isRead: true });
+
+function checked(check: ReadCheck | undefined): KeyOrRange[] {
+  return check === undefined ? [] : [...several(check), ...ranges(check)].map(asRead);
 }
 
 const TXN: readonly Row[] = [
@@ -115,9 +122,12 @@ const TXN: readonly Row[] = [
   keyed('read', Tikv.MvccGetByKey, one),
   keyed('read', Tikv.Coprocessor, plans),
   keyed('read', Tikv.CoprocessorStream, plans),
-  keyed('write', Tikv.KvPrewrite, mutations),
+  keyed('read', Tessera.CheckReads, ({ check }) => checked(check)),
+  keyed('write', Tikv.KvPrewrite, (request) => [...mutations(request), ...checked(request.readCheck)]),
   keyed('write', Tikv.KvFlush, mutations),
-  keyed('write', Tikv.KvPessimisticLock, mutations),
+  keyed('write', Tikv.KvPessimisticLock, (request) =>
+    mutations(request).map((key) => (request.waitOnly ? asRead(key) : key)),
+  ),
   keyed('write', Tikv.KvCommit, several),
   keyed('write', Tikv.KvCleanup, one),
   keyed('write', Tikv.KvBatchRollback, several),

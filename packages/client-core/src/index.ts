@@ -50,10 +50,12 @@ export { PipelinedTransaction } from './txn/pipelined-transaction.ts';
 export { DAG_REQUEST } from './txn/plan-ranges.ts';
 export { gatherPlan, walkPlan } from './txn/plan-walk.ts';
 export { type RangeFence, withRangeFence } from './txn/range-fence.ts';
+export type { RepeatableQuery } from './txn/read-validator.ts';
+export type { PendingWrite, ReadView } from './txn/read-view.ts';
 export { beginTransaction, runTransaction } from './txn/run-transaction.ts';
 export { MOVABLE, Snapshot } from './txn/snapshot.ts';
 export type { PrefetchHint, ReadKeys, StepQueue } from './txn/step-queue.ts';
-export type { PendingWrite, ReadView, Transaction, TransactionState } from './txn/transaction.ts';
+export type { Transaction, TransactionState } from './txn/transaction.ts';
 export type { ScanRequest } from './txn/txn-commands.ts';
 export { TxnContext, type TxnEnv } from './txn/txn-context.ts';
 export {

@@ -238,8 +238,8 @@ export class Database extends Entries implements AsyncDisposable {
   }
 
   /**
-   * Runs `work` in a transaction with snapshot isolation, and commits its writes atomically. If another transaction
-   * wrote one of the same keys first, `work` runs again, so it must have no other side effects. If `work` throws,
+   * Runs `work` in a serializable transaction, and commits its writes atomically. If another transaction has
+   * changed what it reads or writes, `work` runs again, so it must have no other side effects. If `work` throws,
    * nothing is written.
    */
   async transaction<T>(work: (tx: KvTransaction) => T | Promise<T>, options: TransactionOptions = {}): Promise<T> {

@@ -40,14 +40,14 @@ test('serializable: a commit reads large values again in batches of bounded size
   const keys = Array.from({ length: 40 }, (_, id) => [id]);
   await db.transaction((tx) => Promise.all(keys.map((key) => tx.set(key, 'x'.repeat(100_000)))));
   const prototype: Snapshot = Object.getPrototypeOf(await scopeOf(db).context.client.snapshot());
+  const txn = await db.client.begin();
+  const stored = await Array.fromAsync((await db.client.snapshot()).scan());
+  for (const { key } of stored) await txn.get(key);
+  await txn.put('sum', '1');
+  await db.client.transaction((other) => other.batchPut(stored.map(({ key, value }) => [key, value])));
+  await db.client.drain();
   const reads = t.mock.method(prototype, 'getStoreKeys');
-  await db.transaction(
-    async (tx) => {
-      for (const key of keys) await tx.get(key);
-      await tx.set(['sum'], 1);
-    },
-    { isolation: 'serializable' },
-  );
+  await txn.commit();
   const sizes = reads.mock.calls.map((call) => call.arguments[0].length);
   assert.equal(Math.max(...sizes), 11);
 });

@@ -186,7 +186,6 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
         size = entriesPerBatch(scanned, bytes, sizeMax);
       }
     } finally {
-      frozen?.release();
       hold?.[Symbol.dispose]();
     }
   }

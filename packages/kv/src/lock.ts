@@ -71,6 +71,9 @@ export class Lock implements AsyncDisposable {
         await attempt.source.lockKeys([this.#held.fence]);
       },
       [this.#held.key],
+      undefined,
+      // A prefetch would count as a read.
+      async () => {},
     );
   }
 
@@ -123,7 +126,8 @@ export class Lock implements AsyncDisposable {
   /** Returns the stored record if it still belongs to this owner. */
   async #record({ source, nowMs }: Attempt): Promise<Uint8Array | undefined> {
     const { key, token } = this.#held;
-    const record = await source.get(key);
+    // A renewal must not conflict with a transaction that only checks the lock.
+    const record = await source.peek(key);
     return isLive(record, nowMs) && decodeValue(key, record) === token ? record : undefined;
   }
 }

@@ -150,8 +150,10 @@ export class AutoScope implements Scope {
     options?: RunOptions,
   ): Promise<T> {
     if (DATA_WRITES.test(span.operation)) this.context.services.noteStandaloneWrite(`${span.operation}()`);
+    // A single call locks or writes what it depends on, and workers must not conflict over the ranges that they search.
+    const isolation = span.operation === 'transaction' ? 'serializable' : 'snapshot';
     const commit = (call: RunOptions['call']): Promise<T> =>
-      this.#commit(work, { maxAttempts: ATTEMPTS, expectedKey: keys?.[0], call, ...options });
+      this.#commit(work, { maxAttempts: ATTEMPTS, expectedKey: keys?.[0], call, isolation, ...options });
     return holdProcess(traced(span, () => this.#inOrder('write', keys, commit)));
   }
 

@@ -156,7 +156,7 @@ tableTest('update and delete: by condition, with increments and returning', asyn
     [1, 'open'],
     [2, op.like('op%')],
   ] as const) {
-    const txn = await client.begin({ pessimistic: true });
+    const txn = await client.begin({ pessimistic: true, isolation: 'snapshot' });
     await issues.patch(id, { status: 'done' });
     assert.equal(await issues.within(txn).filter({ status }).patch({ views: 7 }), 3 - id);
     await txn.commit();

@@ -5,16 +5,20 @@
  *   async commit      few keys; committed once all are prewritten, and the commit requests follow in the background
  *   two-phase commit  prewrite all keys, then commit the primary; the secondaries follow in the background
  *
+ * A serializable transaction whose reads need a validation has no async commit. In one phase, the store checks its reads.
+ * If they may have changed, the client validates them without holding locks, and tries again. In two phases, it validates
+ * them at the commit timestamp.
+ *
  * If a store declines one of the first two, the commit falls back to the next. Until the commit point, a failure rolls
  * everything back. If the outcome cannot be determined, the error is UndeterminedError and nothing is rolled back.
  * Other clients then resolve the locks.
  */
 
-import { assert, describeError, equalBytes, reportUnexpected, TesseraError } from '@tessera/base';
+import { assert, describeError, equalBytes, probe, reportUnexpected, TesseraError } from '@tessera/base';
 import { composeTimestamp, earlierTs, laterTs } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { type ClientError, UndeterminedError } from '../common/errors.ts';
-import type { WaitObserver } from '../common/latches.ts';
+import type { Latch, WaitObserver } from '../common/latches.ts';
 import { type CallTarget, type ContextExtra, MOVED, type Moved } from '../routing/call.ts';
 import {
   BATCH_BYTES,
@@ -30,8 +34,10 @@ import {
   runFirst,
   runPieces,
 } from '../routing/fan-out.ts';
+import type { CallOptions } from '../routing/router.ts';
+import { awaitLock } from './await-lock.ts';
 import type { Heartbeat } from './heartbeat.ts';
-import { type CommitTsTooSmall, type Lock, Locked } from './key-errors.ts';
+import { type CommitTsTooSmall, type Lock, Locked, lockConflict } from './key-errors.ts';
 import {
   leavesLock,
   lockTtlMs,
@@ -42,10 +48,11 @@ import {
   SHORTEST_TTL_MS,
 } from './mutations.ts';
 import type { Operation } from './operation.ts';
+import type { ReadValidator } from './read-validator.ts';
 import { spareRequests } from './step-queue.ts';
 import type { Prewritten } from './txn-commands.ts';
 import type { TxnContext } from './txn-context.ts';
-import { KeyLockedError, TransactionAbortedError } from './txn-errors.ts';
+import { DeadlockError, KeyLockedError, TransactionAbortedError } from './txn-errors.ts';
 
 /** client-go's limits. Above them, resolving an async commit costs more than the second round trip that it saves. */
 const ASYNC_COMMIT_KEYS = 256; // DRAWN: 1, 3
@@ -54,8 +61,12 @@ const ASYNC_COMMIT_BYTES = 4096; // DRAWN: 30
 const COMMIT_WINDOW_MS = 2000;
 /** The maximum number of prewrite requests of one commit in flight. They carry 2 MiB in each round trip. */
 const PREWRITES_MAX = 128; // DRAWN: 2
+/** A stream of writers can overtake every one-phase commit, but not a validation at a fixed commit timestamp. */
+const CHECKED_PREWRITES_MAX = 3; // DRAWN: 1
 /** An upper bound for the timestamps and flags of a lock. */
 const LOCK_OVERHEAD_BYTES = 64;
+
+const NOT_PREWRITTEN: Prewritten = { minCommitTs: 0n, onePcCommitTs: 0n, readsChanged: false };
 
 export interface CommitPlan {
   readonly startTs: bigint;
@@ -69,8 +80,10 @@ export interface CommitPlan {
   readonly causalConsistency: boolean;
   /** Returns the maximum commit timestamp that is currently allowed, or 0 if there is no limit. */
   readonly commitLimit: (() => Promise<bigint>) | undefined;
-  /** Rejects if a serializable transaction must not commit at this timestamp. It requires a two-phase commit. */
-  readonly validate: ((commitTs: bigint, lockTs: bigint) => Promise<void>) | undefined;
+  /** Present if a serializable transaction has read more than the prewrite checks. */
+  readonly validator: ReadValidator | undefined;
+  /** The owner of the range fence that the transaction holds. */
+  readonly fenceOwnerTs?: bigint | undefined;
   readonly extra: ContextExtra | undefined;
   readonly heartbeat: Heartbeat;
   /** Without it, the commit waits for every lock. */
@@ -79,19 +92,17 @@ export interface CommitPlan {
 
 /** Observes the waits of a transaction, and may change how it commits (`contention.ts`). */
 export interface Supervisor extends WaitObserver {
-  /** Whether the attempt is optimistic and may be retried in favor of other transactions. */
-  readonly mayGiveWay: boolean;
   prepareCommit(plan: CommitPlan, operation: Operation): CommitPlan | Promise<CommitPlan>;
   beforePrewrite(mutations: readonly Mutation[]): void;
   /** Returns true if it has removed one of the `locks` that block a prewrite. Rejects if the transaction gives way. */
   resolveAdvisory(locks: readonly Lock[], startTs: bigint): Promise<boolean>;
 }
 
-export class Committer {
+export class Committer implements WaitObserver {
   readonly #context: TxnContext;
   readonly #route: Route;
   readonly #plan: CommitPlan;
-  readonly #operation: Operation;
+  #operation: Operation;
   readonly #sizeBytes: number;
   #asyncCommit: boolean;
   #onePc: boolean;
@@ -102,6 +113,13 @@ export class Committer {
   #isCommitted = false;
   /** Whether a request may have been sent that commits the transaction without further requests. */
   #mayBeCommitted = false;
+  /** The reads that the next prewrite makes the store check. */
+  #readCheck: kvrpcpb.ReadCheckInit | undefined;
+  /** Whether the commit can hold some locks while it waits for others. */
+  #hasPieces = false;
+  #hasFailed = false;
+  /** Lets the next commit of this client in the same ranges begin. */
+  #endTurn: (() => void) | undefined;
 
   constructor(context: TxnContext, plan: CommitPlan, operation: Operation) {
     this.#context = context;
@@ -118,18 +136,37 @@ export class Committer {
     this.#sizeBytes = keyBytes + valueBytes;
     const fitsAsync = mutations.length <= ASYNC_COMMIT_KEYS && keyBytes <= ASYNC_COMMIT_BYTES;
     // Stores do not choose a commit timestamp for shared keys, which other transactions may commit concurrently.
-    const mayBeShort =
-      plan.validate === undefined &&
-      mutations.some(leavesLock) &&
-      !mutations.some(({ op }) => op === kvrpcpb.Op.SharedLock);
-    this.#asyncCommit = plan.asyncCommit && fitsAsync && mayBeShort;
+    const mayBeShort = mutations.some(leavesLock) && !mutations.some(({ op }) => op === kvrpcpb.Op.SharedLock);
+    this.#asyncCommit = plan.asyncCommit && fitsAsync && mayBeShort && plan.validator === undefined;
     this.#onePc = plan.onePc && mayBeShort;
-    // Readers wait for a lock without a minimum instead of pushing it. Each push would force another validation.
-    this.#minCommitTs = plan.validate !== undefined ? 0n : laterTs(forUpdateTs, startTs) + 1n;
+    this.#minCommitTs = laterTs(forUpdateTs, startTs) + 1n;
   }
 
-  /** Returns the commit timestamp, or 0 if the transaction contained only existence checks. */
-  async run(): Promise<bigint> {
+  /**
+   * Returns the commit timestamp, or 0 if the transaction contained only existence checks. The commits of this client that
+   * write into a range which they have scanned run one after another, because each would disturb the validation of the
+   * others. One that already holds locks does not wait.
+   */
+  run(options: CallOptions): Promise<bigint> {
+    const { validator, mutations, forUpdateTs } = this.#plan;
+    if (validator?.hasRanges !== true || forUpdateTs > 0n) return this.#run();
+    const { commits } = this.#context.contention;
+    const run = (turn: Latch): Promise<bigint> => {
+      this.#endTurn = () => commits.release(turn);
+      // The wait for earlier commits that make progress is not limited by the default timeout.
+      if (turn.creditMs > 0) this.#operation = this.#context.operation('commit', options);
+      return this.#run();
+    };
+    return commits.run('write', () => validator.rangesAround(mutations), run, options);
+  }
+
+  /** Called when the commit waits for a lock that may last. */
+  noteBlocked(): void {
+    this.#endTurn?.();
+    this.#plan.supervisor?.noteBlocked();
+  }
+
+  async #run(): Promise<bigint> {
     try {
       return await this.#commit();
     } catch (error) {
@@ -164,7 +201,10 @@ export class Committer {
       this.#maxCommitTs = await commitLimit();
       if (generation !== schemaLeases.generation) this.revokeLimit();
     }
-    const answers = await this.#prewrite();
+    this.#plan.heartbeat.expectsLock = true;
+    const answers =
+      (this.#plan.validator && (await this.#prewriteChecked(this.#plan.validator))) ?? (await this.#prewrite());
+    this.#plan.heartbeat.expectsLock = false;
     const onePcTs = answers.find(({ onePcCommitTs }) => onePcCommitTs > 0n)?.onePcCommitTs;
     if (onePcTs !== undefined) return onePcTs;
     this.#onePc = false;
@@ -192,12 +232,11 @@ export class Committer {
 
   /** Rejects unless the prewritten transaction may commit at `commitTs`. */
   async #admit(commitTs: bigint): Promise<void> {
-    const { validate, heartbeat, primary } = this.#plan;
+    const { validator, startTs, primary } = this.#plan;
     await this.#checkLimit(commitTs);
-    if (validate === undefined) return;
-    // The TTL stays short, because readers wait for it if this process crashes.
-    heartbeat.start(primary, SHORTEST_TTL_MS);
-    await validate(commitTs, this.#plan.startTs);
+    if (validator === undefined) return;
+    this.#keepAlive();
+    await validator.validate(commitTs, { startTs, primary, holdsLocks: true, observer: this });
   }
 
   /** Enforces the commit limit in a two-phase commit. When the stores choose the timestamp, they enforce it. */
@@ -217,6 +256,32 @@ export class Committer {
 
   // First phase
 
+  /** Tries to commit a serializable transaction in one phase. Returns undefined if nothing has been written. */
+  async #prewriteChecked(validator: ReadValidator): Promise<Prewritten[] | undefined> {
+    const { router, keys } = this.#context;
+    const { mutations, startTs, primary, forUpdateTs } = this.#plan;
+    const { limits } = this.#operation;
+    for (let round = 1; this.#onePc; round++) {
+      const first = { key: keys.regionKey(primary) };
+      if (router.map.region(first) === undefined) await router.locate(first, 'prewrite', limits, limits.budget);
+      const whole = this.#singleRequestTarget();
+      const check = whole?.pinned && validator.checkIn(whole.pinned);
+      if (whole === undefined || check === undefined) break;
+      await this.#raiseMinCommitTs();
+      this.#readCheck = { ...check, commitTs: laterTs(this.#minCommitTs, check.readTs + 1n) };
+      const output = await this.#prewritePiece(mutations, whole, limits);
+      if (output !== MOVED && !output.readsChanged) return [output];
+      if (round === CHECKED_PREWRITES_MAX) break;
+      if (output === MOVED) continue;
+      probe('a serializable transaction refreshed its reads');
+      const ts = await this.#context.timestamp(this.#operation);
+      await validator.validate(ts, { startTs, primary, holdsLocks: forUpdateTs > 0n, observer: this });
+    }
+    this.#onePc = false;
+    this.#readCheck = undefined;
+    return undefined;
+  }
+
   async #prewrite(): Promise<Prewritten[]> {
     const { mutations } = this.#plan;
     const { limits } = this.#operation;
@@ -228,14 +293,17 @@ export class Committer {
       if (output !== MOVED) return [output];
     }
     const operation = keyedFanOut<Mutation, Prewritten>(this.#route, 'prewrite', MUTATION, (items, place, within) =>
-      this.#prewritePiece(items, place, within),
+      this.#prewritePiece(items, place, within).catch((error: unknown) => {
+        this.#hasFailed = true;
+        throw error;
+      }),
     );
     // One-phase commit needs a single request. It is disabled as soon as there are two, even after a region split.
     const counted: FanOut<Mutation, Prewritten> = {
       ...operation,
       cut: async (items, within) => {
         const pieces = await operation.cut(items, within);
-        if (pieces.length > 1) this.#onePc = false;
+        if (pieces.length > 1) [this.#onePc, this.#hasPieces] = [false, true];
         return pieces;
       },
     };
@@ -255,9 +323,9 @@ export class Committer {
 
   /** On an overloaded store, even a small commit outlasts its TTL, and readers would roll back every attempt. */
   #keepAlive(): void {
-    const { heartbeat, primary, validate } = this.#plan;
+    const { heartbeat, primary } = this.#plan;
     if (this.#sizeBytes >= RENEWED_FROM_BYTES) heartbeat.start(primary);
-    else if (validate === undefined) heartbeat.start(primary, MANAGED_TTL_MS, SHORTEST_TTL_MS);
+    else heartbeat.start(primary, MANAGED_TTL_MS, SHORTEST_TTL_MS);
   }
 
   /** Returns the location of a single request for all mutations, if one cached region has them and they fit. */
@@ -282,36 +350,47 @@ export class Committer {
     place: CallTarget,
     limits: OperationLimits,
   ): Promise<Prewritten | Moved> {
-    const { router, commands, resolver, keys } = this.#context;
-    const { supervisor, startTs, forUpdateTs, heartbeat } = this.#plan;
+    const { router, commands } = this.#context;
+    const { supervisor, startTs } = this.#plan;
     supervisor?.beforePrewrite(items);
-    let isSuspended = false;
-    try {
-      for (;;) {
-        const request = this.#prewriteRequest(items);
-        this.#mayBeCommitted ||= this.#asyncCommit || this.#onePc;
-        this.#limitedRequests?.push(request);
-        const output = await router.run(commands.prewrite, request, place, limits);
-        if (!(output instanceof Locked)) return output;
-        if (await supervisor?.resolveAdvisory(output.locks, startTs)) continue;
-        const [lock] = output.locks as [Lock];
-        const waitMs = await resolver.resolve(output.locks, this.#operation);
-        const late = (): ClientError => new KeyLockedError('commit', keys.userKey(lock.key), lock.startTs);
-        if (waitMs > 0 && this.#operation.isBlockedBy(output.locks)) supervisor?.noteBlocked();
-        if (waitMs > 0) await this.#operation.pause('txnLock', 'a key is locked', late, waitMs);
-        else await this.#operation.pause('txnLockGone', 'blocked by a lock', late);
-        // The stores cannot detect a deadlock that includes a commit, so one that can be retried lets its locks expire.
-        if (isSuspended || waitMs <= 0 || forUpdateTs > 0n || supervisor?.mayGiveWay !== true) continue;
-        isSuspended = true;
-        heartbeat.suspensions++;
-      }
-    } finally {
-      if (isSuspended) heartbeat.suspensions--;
+    for (;;) {
+      const request = this.#prewriteRequest(items);
+      this.#mayBeCommitted ||= this.#asyncCommit || this.#onePc;
+      this.#limitedRequests?.push(request);
+      const output = await router.run(commands.prewrite, request, place, limits);
+      if (!(output instanceof Locked)) return output;
+      if (!(await supervisor?.resolveAdvisory(output.locks, startTs))) await this.#waitFor(output.locks);
+      // Another request has failed, and the locks are rolled back only when all have ended.
+      if (this.#hasFailed) return NOT_PREWRITTEN;
+    }
+  }
+
+  /** Returns when the prewrite that these locks have blocked should be sent again. */
+  async #waitFor(blocking: readonly Lock[]): Promise<void> {
+    const { resolver, keys } = this.#context;
+    const { startTs, forUpdateTs } = this.#plan;
+    const operation = this.#operation;
+    for (let locks = blocking; locks[0] !== undefined && !this.#hasFailed;) {
+      const [lock] = locks;
+      // Whether a younger transaction commits or rolls back, its record will conflict. Waiting for it could deadlock.
+      const younger =
+        this.#hasPieces && forUpdateTs === 0n && locks.find((one) => one.startTs > startTs && !one.isPessimistic);
+      if (younger) throw lockConflict(keys, younger, startTs);
+      // The owner's primary key may be waiting for a lock of this commit.
+      const waitMs = await resolver.resolve(locks, operation, !this.#hasPieces);
+      const late = (): ClientError => new KeyLockedError('commit', keys.userKey(lock.key), lock.startTs);
+      if (waitMs <= 0) return await operation.pause('txnLockGone', 'blocked by a lock', late);
+      if (operation.isBlockedBy(locks)) this.noteBlocked();
+      if (!this.#hasPieces) return await operation.pause('txnLock', 'a key is locked', late, waitMs);
+      await operation.pause('txnLockFast', 'a key is locked', late, 1);
+      locks = await awaitLock(this.#context, lock, this.#plan, operation).catch((error: unknown) => {
+        throw error instanceof DeadlockError ? lockConflict(keys, lock, startTs) : error;
+      });
     }
   }
 
   #prewriteRequest(items: readonly Mutation[]): kvrpcpb.PrewriteRequestInit & { context?: kvrpcpb.ContextInit } {
-    const { startTs, mutations, primary, forUpdateTs } = this.#plan;
+    const { startTs, mutations, primary, forUpdateTs, validator, fenceOwnerTs } = this.#plan;
     const { DO_PESSIMISTIC_CHECK, SKIP_PESSIMISTIC_CHECK } = kvrpcpb.PrewriteRequest_PessimisticAction;
     const isPrimary = ({ key }: Mutation): boolean => equalBytes(key, primary);
     const listsOthers = this.#asyncCommit && items.some(isPrimary);
@@ -324,10 +403,14 @@ export class Committer {
       lockTtl: lockTtlMs(ageMs, this.#sizeBytes),
       txnSize: mutations.length,
       forUpdateTs,
-      minCommitTs: this.#minCommitTs,
+      // Readers wait for a lock without a minimum instead of pushing it. Each push would force another validation.
+      minCommitTs: validator === undefined ? this.#minCommitTs : 0n,
       maxCommitTs: this.#maxCommitTs === 0n ? windowEndTs : earlierTs(this.#maxCommitTs, windowEndTs),
       useAsyncCommit: this.#asyncCommit,
-      tryOnePc: this.#onePc,
+      // A store that ignores the check must not commit.
+      tryOnePc: this.#onePc && validator === undefined,
+      readCheck: this.#readCheck,
+      fenceOwnerTs,
       secondaries: listsOthers
         ? mutations.filter((mutation) => leavesLock(mutation) && !isPrimary(mutation)).map(({ key }) => key)
         : [],

@@ -4,6 +4,7 @@
  *   a conflict                    it waits for latches on its keys, behind the older transactions of its client
  *   again, with another client    it also waits for the advisory lock of the key (`hot-keys.ts`)
  *   again, on other keys          it locks all its keys in the stores (`pessimistic-retry.ts`)
+ *   again, on a new key in a range  it also fences the ranges that it reads
  *
  * A new transaction gives way to the holders of those latches and locks instead of committing. None of this affects
  * correctness, so each is held only for a lease. A transaction that a callback starts does not give way to its own client,
@@ -18,7 +19,7 @@ import { AdvisoryLock, advisoryKeyOf, removeLock } from './advisory-lock.ts';
 import type { CommitPlan, Supervisor } from './committer.ts';
 import { Footprint } from './footprint.ts';
 import type { HotKey } from './hot-keys.ts';
-import { advisoryConflict, type Lock } from './key-errors.ts';
+import { advisoryConflict, type Lock, lockConflict } from './key-errors.ts';
 import type { Mutation } from './mutations.ts';
 import type { Operation } from './operation.ts';
 import type { PessimisticRetry } from './pessimistic-retry.ts';
@@ -43,9 +44,12 @@ const PREFIX_LOSSES = 3; // DRAWN: 1
 const SPREAD_LOSSES_MAX = 5; // DRAWN: 1
 /** A transaction locks all its keys after it has lost on this many of them. Attempts of a large one are more expensive. */
 const LOST_KEYS = { large: 2, small: 3 } as const;
+/** It also does so after this many losses under the advisory lock, which pessimistic transactions and TiKV's clients ignore. */
+const LOSSES_UNDER_LOCK_MAX = 3;
 const LARGE_KEYS_MIN = 64; // DRAWN: 1, 3
 
 export class ContentionManager implements Supervisor {
+  /** Whether the attempt is optimistic and may be retried in favor of other transactions. */
   mayGiveWay = false;
   readonly #context: TxnContext;
   readonly #options: RunOptions;
@@ -67,6 +71,10 @@ export class ContentionManager implements Supervisor {
   #lostKeys: Uint8Array[] = [];
   /** What the next attempt locks. Once it is set, all further attempts are pessimistic. */
   #toLock: Footprint | undefined;
+  /** Set when an attempt has lost although it had locked the keys that existed. */
+  #fencesRanges = false;
+  /** The lock that has last blocked a prewrite. */
+  #blockingLock: Lock | undefined;
 
   constructor(context: TxnContext, options: RunOptions) {
     this.#context = context;
@@ -140,12 +148,18 @@ export class ContentionManager implements Supervisor {
       }
       if (key !== undefined && this.mayGiveWay) throw advisoryConflict(this.#context.keys, lock, startTs, key);
     }
+    // Pessimistic transactions hand a key on in the store's queue, where a prewrite has no place.
+    const [earlier, [lock]] = [this.#blockingLock, locks];
+    this.#blockingLock = lock;
+    const isHandedOn = lock?.isPessimistic && earlier?.isPessimistic && earlier.startTs !== lock.startTs;
+    if (isHandedOn && this.mayGiveWay && equalBytes(earlier.key, lock.key))
+      throw lockConflict(this.#context.keys, lock, startTs);
     return false;
   }
 
   /** HOT: no intent lock stops a winner that writes another key each time, so it checks for the advisory lock. */
   noteCommitted(txn: Transaction, beganMs: number): void {
-    if (this.#hot !== undefined || (this.#namedKey === undefined && txn.accesses.reads?.hasRanges !== true)) return;
+    if (this.#hot !== undefined || (this.#namedKey === undefined && !txn.accesses.reads?.ranges.length)) return;
     const { contention, env } = this.#context;
     const { isReadOnly, rangeKeys } = new Footprint(txn, this.#namedKey);
     if (!isReadOnly) contention.sample(rangeKeys, txn.startTs, env.clock.monotonicMs() - beganMs);
@@ -175,6 +189,7 @@ export class ContentionManager implements Supervisor {
     const isFault = error !== undefined && (conflict === undefined || conflict.conflict.reason === 'SelfRolledBack');
     if (attempt > 1 || !isFault) this.noteBlocked();
     const held = this.#hot;
+    this.#fencesRanges ||= this.#retry !== undefined && error instanceof ReadConflictError;
     this.endAttempt();
     this.#attemptMs = Math.min(this.#attemptMs, ms);
     if (conflict !== undefined && held?.grant instanceof WorkSpreader) held.grant.noteConflict();
@@ -195,6 +210,7 @@ export class ContentionManager implements Supervisor {
       // Few applications need this module.
       const { PessimisticRetry } = await import('./pessimistic-retry.ts');
       this.#retry = await PessimisticRetry.lock(this.#context, this.#toLock, ms, this.#options);
+      if (this.#fencesRanges) await this.#retry?.fence(this.#toLock.ranges, this.#options);
     } catch (cause) {
       aborted(cause);
     }
@@ -212,6 +228,7 @@ export class ContentionManager implements Supervisor {
     const hot = key && contention.markHot(key);
     if (hot === undefined) return await this.#waitForLatch(txn, [this.#lostSpan()], ms);
     if (wasHot) this.#lossesUnderLock++;
+    if (this.#lossesUnderLock >= LOSSES_UNDER_LOCK_MAX && this.#namedKey === undefined) this.#toLock = txn;
     await this.#waitForLock(hot, this.#attemptMs);
     if (this.#toLock !== undefined) return;
     // The winner may not know of the advisory lock yet.

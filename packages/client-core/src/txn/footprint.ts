@@ -16,7 +16,7 @@ export class Footprint {
   constructor({ isPessimistic, accesses }: Transaction, namedKey: Uint8Array | undefined) {
     this.isPessimistic = isPessimistic;
     this.isReadOnly = accesses.writes.size === 0 && accesses.locks.size === 0;
-    this.ranges = accesses.reads?.allRanges() ?? [];
+    this.ranges = accesses.reads?.ranges.map(({ startKey, endKey }) => ({ start: startKey, end: endKey })) ?? [];
     this.rangeKeys = namedKey === undefined ? this.ranges.map(({ start }) => start) : [namedKey];
     this.#accesses = accesses;
   }
@@ -28,7 +28,7 @@ export class Footprint {
   /** What the transaction has written, locked or, if it is serializable, read. */
   keys(): Uint8Array[] {
     const { writes, locks, reads } = this.#accesses;
-    const names = new Set([...writes.names(), ...locks.keys(), ...(reads?.keys ?? [])]);
+    const names = new Set([...writes.names(), ...locks.keys(), ...(reads?.keys.keys() ?? [])]);
     return Array.from(names, (name) => fromLatin1(name));
   }
 

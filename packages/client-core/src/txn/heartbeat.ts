@@ -7,11 +7,10 @@ import type { TxnContext } from './txn-context.ts';
 const MAX_AGE_MS = 60 * 60_000;
 /** The longest delay of heartbeats that their TTL allows for. */
 const OVERDUE_MS_MAX = 30_000;
-const POSTPONED_MS = 100;
 
 export class Heartbeat {
-  /** Heartbeats are postponed while this is positive. */
-  suspensions = 0;
+  /** Whether the prewrite of the primary key has begun and may not have arrived. */
+  expectsLock = false;
   readonly #context: TxnContext;
   readonly #startTs: bigint;
   readonly #maxAgeMs: number;
@@ -50,8 +49,7 @@ export class Heartbeat {
     if (background.closed) return;
     this.#timer = router.backoffs.setTimer(ttlMs / 2, () => {
       this.#timer = undefined;
-      if (this.suspensions > 0) this.#arm(2 * POSTPONED_MS);
-      else void background.run('heartbeat', () => this.#beat());
+      void background.run('heartbeat', () => this.#beat());
     });
   }
 
@@ -67,6 +65,7 @@ export class Heartbeat {
       primaryLock: primary,
       startVersion: this.#startTs,
       adviseLockTtl: ageMs + this.#ttlMs + 2 * overdueMs,
+      expectsLock: this.expectsLock,
     };
     const place = { key: keys.regionKey(primary) };
     let isAlive = true;

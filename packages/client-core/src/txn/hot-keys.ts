@@ -188,6 +188,8 @@ export class HotKey {
 export class Contention {
   /** The queues of the retries, in the order of their first attempts. */
   readonly latches: Latches;
+  /** The queues of the serializable commits that write into a range which they have scanned. */
+  readonly commits: Latches;
   lastPosition = 0;
   /** When this client first saw each holder of an advisory lock, by its start timestamp. */
   readonly holdersSeenMs = new BoundedMap<bigint, number>(HOLDERS_MAX);
@@ -203,6 +205,7 @@ export class Contention {
   constructor(context: AdvisoryContext) {
     this.#context = context;
     this.latches = new Latches(context.env.clock, Number.POSITIVE_INFINITY);
+    this.commits = new Latches(context.env.clock, context.router.limits({}).timeoutMs, true);
   }
 
   get hasHotKeys(): boolean {

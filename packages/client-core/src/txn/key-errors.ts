@@ -126,16 +126,14 @@ export function advisoryConflict(
   startTs: bigint,
   advisoryKey: Uint8Array,
 ): WriteConflictError {
+  return Object.assign(lockConflict(keys, lock, startTs), { advisoryKey });
+}
+
+/** An optimistic commit fails instead of waiting for the owner of `lock`. */
+export function lockConflict(keys: KeySpace, lock: Lock, startTs: bigint): WriteConflictError {
   const key = keys.userKey(lock.key);
-  const conflict = {
-    key,
-    primary: key,
-    startTs,
-    conflictStartTs: lock.startTs,
-    conflictCommitTs: 0n,
-    reason: 'Optimistic',
-  };
-  return Object.assign(new WriteConflictError(conflict), { advisoryKey });
+  const rival = { conflictStartTs: lock.startTs, conflictCommitTs: 0n };
+  return new WriteConflictError({ key, primary: key, startTs, ...rival, reason: 'Optimistic' });
 }
 
 function toConflict(keys: KeySpace, conflict: kvrpcpb.WriteConflict): Conflict {

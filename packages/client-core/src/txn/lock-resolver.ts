@@ -65,11 +65,14 @@ export class LockResolver {
     this.#context = context;
   }
 
-  /** Resolves locks for a writer. Returns the longest remaining TTL of the live ones, or 0 if none is left. */
-  async resolve(locks: readonly Lock[], operation: Operation): Promise<number> {
+  /**
+   * Resolves locks for a writer. Returns the longest remaining TTL of the live ones, or 0 if none is left.
+   * Without `awaitsPrimary`, a transaction whose primary lock is not written yet is reported as alive at once.
+   */
+  async resolve(locks: readonly Lock[], operation: Operation, awaitsPrimary = true): Promise<number> {
     let waitMs = 0;
     for (const group of byTxn(locks)) {
-      const { status, leftMs } = await this.#look(group[0] as Lock, 0n, operation);
+      const { status, leftMs } = await this.#look(group[0] as Lock, 0n, operation, awaitsPrimary);
       if (status.kind === 'alive') waitMs = Math.max(waitMs, leftMs, 1);
       else await this.#clear(group, status, operation);
     }
@@ -92,7 +95,6 @@ export class LockResolver {
 
   /**
    * Like {@link resolve}, for a reader at `readTs`. Marks the locks it may bypass, and resolves them in the background.
-   * Without `awaitsPrimary`, a transaction whose primary lock is not written yet is reported as blocking at once.
    */
   async makeWay(
     locks: readonly Lock[],

@@ -10,11 +10,13 @@
  *   3. It locks the keys that it writes again, with `startTs` as the for-update timestamp.
  *   4. It commits as the pessimistic transaction of those locks, so the keys are never unlocked in between.
  *
+ * No lock can cover a key that does not exist yet. An attempt that has lost to one also holds a range fence on what it scans.
+ *
  * Only step 3 matters for correctness. A lock whose for-update timestamp is `startTs` proves that the key has no later
  * commit, which is what an optimistic prewrite checks. The intent locks may therefore be incomplete, or be broken.
  */
 
-import { assert, concatBytes, equalBytes, reportUnexpected, TesseraError } from '@tessera/base';
+import { assert, concatBytes, equalBytes, reportUnexpected, TesseraError, unionOf, widened } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { ClientError } from '../common/errors.ts';
 import { type CallTarget, MOVED, type Moved } from '../routing/call.ts';
@@ -23,6 +25,7 @@ import { sortedDistinct } from '../routing/key-arguments.ts';
 import { throwDetermined } from '../routing/outcome.ts';
 import type { CallOptions } from '../routing/router.ts';
 import { AdvisoryLock, advisoryKeyOf } from './advisory-lock.ts';
+import { awaitLock } from './await-lock.ts';
 import type { CommitPlan } from './committer.ts';
 import type { Footprint } from './footprint.ts';
 import { Heartbeat } from './heartbeat.ts';
@@ -30,6 +33,7 @@ import { advisoryConflict, type Lock, Locked } from './key-errors.ts';
 import { unlockKeys } from './lock-resolver.ts';
 import { MUTATION, type Mutation } from './mutations.ts';
 import type { Operation } from './operation.ts';
+import { type HeldRanges, holdRanges } from './range-fence.ts';
 import { Snapshot } from './snapshot.ts';
 import type { TxnContext } from './txn-context.ts';
 import { KeyLockedError, WriteConflictError } from './txn-errors.ts';
@@ -44,6 +48,8 @@ const FAIR_WAIT = { waitTimeout: WAIT_MS, wakeUpMode: PessimisticLockWakeUpMode.
 const NO_WAIT = { waitTimeout: -1 };
 /** Limits the keys that are locked because a serializable transaction has scanned them. */
 const SCANNED_KEYS_MAX = 100_000; // DRAWN: 3
+/** Each range becomes a fence in the metadata of its regions. */
+const FENCES_MAX = 16; // DRAWN: 1
 /** Keeps the advisory lock distinct from that of the first key, which the same transaction may hold. */
 const KEY_SUFFIX = Uint8Array.of(0x00, 0xfe);
 
@@ -55,10 +61,13 @@ export class PessimisticRetry {
   readonly #heartbeat: Heartbeat;
   /** Every key that may have been locked. */
   #keys: readonly Uint8Array[] = [];
+  readonly #holdMs: number;
+  #fence: HeldRanges | undefined;
 
   private constructor(context: TxnContext, lock: AdvisoryLock, holdMs: number) {
     this.#context = context;
     this.#lock = lock;
+    this.#holdMs = holdMs;
     this.#ttlMs = holdMs + context.core.clock.ageMs(lock.startTs);
     this.#heartbeat = new Heartbeat(context, lock.startTs);
   }
@@ -79,6 +88,19 @@ export class PessimisticRetry {
       .#lockIntents(keys, last.ranges, operation)
       .catch((error: unknown) => reportUnexpected(context.env.log, error, TesseraError));
     return retry;
+  }
+
+  /** Keeps other transactions from writing the ranges for as long as the locks last, if the stores and the user's grants allow it. */
+  async fence(ranges: readonly StoreRange[], { signal }: CallOptions): Promise<void> {
+    if (ranges.length === 0) return;
+    const context = this.#context;
+    const operation = context.operation('lock', { timeoutMs: Math.ceil(this.#holdMs / 2), ...(signal && { signal }) });
+    const covering = widened(unionOf(ranges.map(({ start, end }) => ({ startKey: start, endKey: end }))), FENCES_MAX);
+    try {
+      this.#fence = await holdRanges(context, covering, this.#holdMs, operation);
+    } catch (error) {
+      reportUnexpected(context.env.log, error, TesseraError);
+    }
   }
 
   /** The start timestamp in the locks and commit records of the attempt. */
@@ -170,7 +192,8 @@ export class PessimisticRetry {
       isLocked: true,
       lockedAt: startTs,
     }));
-    return { ...plan, startTs: this.lockTs, forUpdateTs: startTs, mutations: locked, heartbeat: this.#heartbeat };
+    const own = { mutations: locked, heartbeat: this.#heartbeat, fenceOwnerTs: this.#fence?.ownerTs };
+    return { ...plan, ...own, startTs: this.lockTs, forUpdateTs: startTs };
   }
 
   async #convertPiece(
@@ -193,17 +216,19 @@ export class PessimisticRetry {
       const output = await router.run(commands.pessimisticLock, request, place, operation.limits);
       if (!(output instanceof Locked)) return output === MOVED ? MOVED : undefined;
       const [lock] = output.locks as [Lock];
-      const waitMs = await resolver.resolve(output.locks, operation);
+      const waitMs = await resolver.resolve(output.locks, operation, false);
       const advisoryKey = waitMs > 0 && mayGiveWay ? advisoryKeyOf(lock) : undefined;
       if (advisoryKey !== undefined) throw advisoryConflict(keys, lock, startTs, advisoryKey);
       const late = (): ClientError => new KeyLockedError('commit', keys.userKey(lock.key), lock.startTs);
-      await operation.pause('txnLockFast', 'a key is locked', late);
+      if (waitMs > 0) await awaitLock(this.#context, lock, { startTs: this.lockTs, primary }, operation);
+      await operation.pause('txnLockFast', 'a key is locked', late, waitMs > 0 ? 1 : undefined);
     }
   }
 
   /** Releases the locks that the commit has not replaced, and then the advisory lock, in the background. */
   release(): void {
     this.#heartbeat.stop();
+    this.#fence?.release();
     const { limits } = this.#context.operation('unlock', {});
     void this.#context.background.run('unlock', () =>
       unlockKeys(this.#context, this.#keys, this.lockTs, limits).finally(() => this.#lock.release()),

@@ -36,7 +36,7 @@ function loseLock(cluster: TestCluster, key: string): void {
 
 test('pessimistic: a writer waits for the lock, then sees the newest value', async () => {
   const { cluster, client } = await start();
-  const [a, b] = [await client.begin(PESSIMISTIC), await client.begin(PESSIMISTIC)];
+  const [a, b] = [await client.begin(PESSIMISTIC), await client.begin({ ...PESSIMISTIC, isolation: 'snapshot' })];
   assert.equal(text(await a.getForUpdate('k')), '0');
   await a.put('k', '1');
   let isLocked = false;

@@ -88,6 +88,37 @@ export async function withRangeFence<T>(
   }
 }
 
+export interface HeldRanges {
+  /** The prewrites that name this timestamp pass the fence. */
+  readonly ownerTs: bigint;
+  release(): void;
+}
+
+/** Stops the writers of the ranges for a transaction, for at most `holdMs`. Returns undefined if a commit there is slow. */
+export async function holdRanges(
+  context: TxnContext,
+  ranges: readonly KeyRange[],
+  holdMs: number,
+  operation: Operation,
+): Promise<HeldRanges | undefined> {
+  const { env, router, background } = context;
+  const [ownerTs] = await Promise.all([context.timestamp(operation), checkStores(context, operation)]);
+  const request = { command: RangeCommand.Transaction, ranges, operation: () => operation };
+  const fence = new RangeFence(context, request, ownerTs, env.clock.monotonicMs());
+  const release = (): void => {
+    timer.cancel();
+    void background.run('release a fence', () => fence.abandon());
+  };
+  const timer = router.backoffs.setTimer(holdMs, release);
+  let isHeld = false;
+  try {
+    isHeld = await fence.hold(operation);
+  } finally {
+    if (!isHeld) release();
+  }
+  return isHeld ? { ownerTs, release } : undefined;
+}
+
 async function checkStores({ pd }: TxnContext, operation: Operation): Promise<void> {
   const { name, limits } = operation;
   const options = { excludeTombstoneStores: true, timeoutMs: Math.max(1, operation.leftMs), signal: limits.signal };
@@ -162,7 +193,7 @@ export class RangeFence {
     const maxTs = await this.#context.timestamp(operation);
     const patienceMs = Math.min(Math.max(DRAIN_MS, this.#elapsedMs / 4), LEASE_MS_MIN / 2);
     if (await this.#drain(maxTs, clock.monotonicMs() + patienceMs, operation)) {
-      this.#renewLater();
+      if (this.#request.command !== RangeCommand.Transaction) this.#renewLater();
       return true;
     }
     await this.abandon();

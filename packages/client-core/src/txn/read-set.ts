@@ -1,86 +1,84 @@
 /** What a serializable transaction has read from its snapshot. It holds store keys and no values. */
-import { latin1 } from '@tessera/base';
+import { fromLatin1, type KeyRange, latin1, successor, unionOf, widened } from '@tessera/base';
 import type { StoreRange } from '../routing/fan-out.ts';
-import { TxnTooLargeError } from './txn-errors.ts';
 
-export interface ScannedRange extends StoreRange {
+/** An estimate of the memory of one entry without its key. */
+const ENTRY_BYTES = 100;
+/** A read set that takes more memory is replaced by {@link WIDE_RANGES} ranges that cover it. */
+const BYTES_MAX = 32 * 1024 * 1024; // DRAWN: 2000
+const WIDE_RANGES = 1024; // DRAWN: 1, 3
+
+/** Receives the reads of a snapshot. */
+export interface ReadRecorder {
+  addKeys(keys: readonly Uint8Array[]): void;
+  addRange(range: StoreRange, keyOnly: boolean): void;
+  /** Called with the value of each key, so that a validation can bound its batches. */
+  noteValue(value: Uint8Array | undefined): void;
+}
+
+export interface ScannedRange<Query> extends KeyRange {
   readonly keyOnly: boolean;
+  readonly query: Query | undefined;
 }
 
-/** A coprocessor plan, and the ranges that one of its responses covered. */
-export interface PlanRead {
-  readonly data: Uint8Array;
-  readonly ranges: readonly StoreRange[];
-  readonly reverse: boolean;
-}
-
-export class ReadSet {
-  readonly #maxBytes: number;
-  readonly #keys = new Set<string>();
-  readonly #ranges: ScannedRange[] = [];
-  readonly #plans: PlanRead[] = [];
+/** A `Query` depends on only some of the data that it has read, because it filters or aggregates. */
+export class ReadSet<Query extends object = object> implements ReadRecorder {
+  /** By latin1 key, the query that alone has read it. */
+  #keys = new Map<string, Query | undefined>();
+  #ranges: ScannedRange<Query>[] = [];
   #sizeBytes = 0;
-  #valueBytesMax = 0;
-
-  constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
-  }
+  /** Whether the queries have been dropped. Any change of their data is then a conflict. */
+  #isWide = false;
+  /** The size of the largest value of {@link keys}. */
+  valueBytesMax = 0;
 
   /** The keys as latin1 strings, including those that had no value. */
-  get keys(): ReadonlySet<string> {
+  get keys(): ReadonlyMap<string, Query | undefined> {
     return this.#keys;
   }
 
-  get ranges(): readonly ScannedRange[] {
+  get ranges(): readonly ScannedRange<Query>[] {
     return this.#ranges;
   }
 
-  get plans(): readonly PlanRead[] {
-    return this.#plans;
+  /** Returns the recorder for the reads of `query`. */
+  of(query: Query): ReadRecorder {
+    const own = (): Query | undefined => (this.#isWide ? undefined : query);
+    return {
+      addKeys: (keys) => this.addKeys(keys, own()),
+      addRange: (range, keyOnly) => this.addRange(range, keyOnly, own()),
+      noteValue: (value) => this.noteValue(value),
+    };
   }
 
-  get hasRanges(): boolean {
-    return this.#ranges.length > 0 || this.#plans.length > 0;
-  }
-
-  /** Returns the ranges of scans and of plans. */
-  allRanges(): StoreRange[] {
-    return [...this.#ranges, ...this.#plans.flatMap(({ ranges }) => ranges)];
-  }
-
-  addKeys(keys: readonly Uint8Array[]): void {
+  addKeys(keys: readonly Uint8Array[], query?: Query): void {
     for (const key of keys) {
       const name = latin1(key);
-      if (!this.#keys.has(name)) this.#grow(key.length);
-      this.#keys.add(name);
+      const { size } = this.#keys;
+      if (this.#keys.getOrInsert(name, query) !== query) this.#keys.set(name, undefined);
+      if (this.#keys.size > size) this.#sizeBytes += ENTRY_BYTES + key.length;
     }
+    this.reserve(0);
   }
 
-  /** The size of the largest value of {@link keys}. */
-  get valueBytesMax(): number {
-    return this.#valueBytesMax;
+  addRange({ start, end }: StoreRange, keyOnly: boolean, query?: Query): void {
+    this.#ranges.push({ startKey: start, endKey: end, keyOnly, query });
+    this.reserve(3 * ENTRY_BYTES + start.length + end.length);
   }
 
-  addValueSizes(values: Iterable<Uint8Array | undefined>): void {
-    for (const value of values) this.#valueBytesMax = Math.max(this.#valueBytesMax, value?.length ?? 0);
+  noteValue(value: Uint8Array | undefined): void {
+    if (value !== undefined && value.length > this.valueBytesMax) this.valueBytesMax = value.length;
   }
 
-  addRange({ start, end }: StoreRange, keyOnly: boolean): void {
-    this.#grow(start.length + end.length);
-    this.#ranges.push({ start, end, keyOnly });
-  }
-
-  addPlan(plan: PlanRead): void {
-    this.#grow(plan.ranges.reduce((sum, { start, end }) => sum + start.length + end.length, plan.data.length));
-    this.#plans.push(plan);
-  }
-
-  #grow(bytes: number): void {
-    const sizeBytes = this.#sizeBytes + bytes;
-    if (sizeBytes > this.#maxBytes) {
-      const text = `the serializable transaction has read more than ${this.#maxBytes} bytes of keys; split it or raise maxTxnBytes`;
-      throw new TxnTooLargeError(text, { sizeBytes, limit: this.#maxBytes });
-    }
-    this.#sizeBytes = sizeBytes;
+  /** Counts memory that the queries keep in order to be repeated. */
+  reserve(bytes: number): void {
+    this.#sizeBytes += bytes;
+    if (this.#sizeBytes <= BYTES_MAX) return;
+    const points = Array.from(this.#keys.keys(), fromLatin1).map((key) => ({ startKey: key, endKey: successor(key) }));
+    const ranges = widened(unionOf([...points, ...this.#ranges]), WIDE_RANGES);
+    this.#keys = new Map();
+    this.#ranges = ranges.map(({ startKey, endKey }) => ({ startKey, endKey, keyOnly: false, query: undefined }));
+    this.#sizeBytes = 0;
+    this.#isWide = true;
   }
 }

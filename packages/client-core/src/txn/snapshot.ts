@@ -28,7 +28,7 @@ import { type Lock, Locked } from './key-errors.ts';
 import type { LockResolver, ReadMarks } from './lock-resolver.ts';
 import type { Operation } from './operation.ts';
 import { cutRanges, DAG_REQUEST, type PlanPart, spanOf } from './plan-ranges.ts';
-import type { ReadSet } from './read-set.ts';
+import type { ReadRecorder } from './read-set.ts';
 import type { PlanPage } from './txn-commands.ts';
 import type { TxnContext } from './txn-context.ts';
 import { KeyLockedError, SnapshotTooOldError } from './txn-errors.ts';
@@ -46,7 +46,7 @@ interface SnapshotHooks {
   /** Whether the transaction holds GC back until it ends, so that an unfinished iterator must not. */
   readonly isHeld?: boolean;
   /** Records every read of a serializable transaction. */
-  readonly reads?: ReadSet | undefined;
+  readonly reads?: ReadRecorder | undefined;
   readonly supervisor?: WaitObserver | undefined;
   /** Replaces the client's handling of blocking locks. */
   readonly resolver?: Pick<LockResolver, 'makeWay'>;
@@ -97,6 +97,11 @@ export class Snapshot implements ReadMarks {
     return this.#hooks?.isHeld === true ? undefined : this.#context.holds.hold(this.#ts);
   }
 
+  /** @internal Returns the same snapshot with another recorder of its reads, or with none. */
+  recordedBy(reads: ReadRecorder | undefined): Snapshot {
+    return new Snapshot(this.#context, this.#ts, this.#base, this.#reading, { ...this.#hooks, reads });
+  }
+
   /** Returns the value of `key`, or undefined if it does not exist. */
   get(key: Bytes, options: ReadOptions = {}): Promise<Uint8Array | undefined> {
     CALL_OPTIONS.check('snapshot.get', options);
@@ -116,7 +121,7 @@ export class Snapshot implements ReadMarks {
       await pause;
       values = this.#immediate()?.getAll(storeKeys, this.#ts, options);
     }
-    this.#hooks?.reads?.addValueSizes(values ?? []);
+    for (const value of values ?? []) this.#hooks?.reads?.noteValue(value);
     this.#isMovable &&= values === undefined;
     if (values !== undefined) return values;
     const found = await this.getStoreKeys(storeKeys, this.#context.operation('batchGet', options));
@@ -148,7 +153,7 @@ export class Snapshot implements ReadMarks {
       value = await this.#ask(commands.get, request, place, this.#context.operation('get', options));
     }
     this.#isMovable = false;
-    this.#hooks?.reads?.addValueSizes([value]);
+    this.#hooks?.reads?.noteValue(value);
     return value;
   }
 
@@ -183,7 +188,7 @@ export class Snapshot implements ReadMarks {
       const covered = page.covered ?? { start: keys.startOf(page.region.start), end: keys.endOf(page.region.end) };
       // The page stands for everything from the beginning of the scan to where the next page starts.
       const read = reverse ? { start: covered.start, end: EMPTY_BYTES } : { start: EMPTY_BYTES, end: covered.end };
-      this.#hooks.reads.addPlan({ data, reverse, ranges: cutRanges(ranges, read) });
+      for (const range of cutRanges(ranges, read)) this.#hooks.reads.addRange(range, false);
     }
     return page;
   }
@@ -250,10 +255,10 @@ export class Snapshot implements ReadMarks {
       let all = false;
       for (const answer of answers) {
         for (const { key, value } of answer.pairs) found.set(keys.regionKey(key), value);
+        for (const { value } of answer.pairs) this.#hooks?.reads?.noteValue(value);
         locks.push(...answer.locks);
         all ||= answer.all;
       }
-      this.#hooks?.reads?.addValueSizes(found.values());
       if (locks.length === 0) return found;
       await this.#wait(locks, await this.#resolver.makeWay(locks, this.#ts, this, operation), operation);
       // If a whole request was rejected, its keys are unknown here, so all keys without a value are read again.
@@ -417,7 +422,7 @@ export class Snapshot implements ReadMarks {
 
 async function* recorded(
   steps: AsyncIterable<Step>,
-  reads: ReadSet,
+  reads: ReadRecorder,
   keyOnly: boolean,
 ): AsyncGenerator<Step, void, undefined> {
   for await (const step of steps) {

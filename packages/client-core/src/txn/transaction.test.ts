@@ -114,12 +114,12 @@ test('optimistic transaction: the first committer wins, and the conflict error i
   await cluster.stop();
 });
 
-test('optimistic transaction: write skew happens, unless what was read is locked', async () => {
+test('snapshot isolation: write skew happens, unless what was read is locked', async () => {
   const cluster = await TestCluster.start();
   const client = await cluster.client();
   for (const locks of [false, true]) {
     await write(client, { x: '1', y: '1' });
-    const [a, b] = [await client.begin(), await client.begin()];
+    const [a, b] = [await client.begin({ isolation: 'snapshot' }), await client.begin({ isolation: 'snapshot' })];
     for (const [txn, reads, writes] of [
       [a, 'x', 'y'],
       [b, 'y', 'x'],

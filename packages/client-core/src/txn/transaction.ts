@@ -1,7 +1,7 @@
 /**
- * A transaction with snapshot isolation. It reads the snapshot at its start timestamp plus its own writes, buffers
- * writes in memory, and commits them atomically. Two concurrent transactions that write the same key cannot both
- * commit, but two that only read what the other writes can (write skew), unless they are serializable.
+ * A transaction reads the snapshot at its start timestamp plus its own writes, buffers writes in memory, and commits
+ * them atomically. Two concurrent transactions that write the same key cannot both commit. Unless it has only snapshot
+ * isolation, it also records its reads, and the commit validates them (`read-validator.ts`).
  *
  * Keys and values are UTF-8 strings or bytes, and are copied. Methods reject with ClientError only. If `commit` fails,
  * the transaction is rolled back, except after UndeterminedError. A pessimistic transaction that is neither committed
@@ -20,10 +20,12 @@ import type { KvPair } from '../routing/kv-pair.ts';
 import type { CallOptions } from '../routing/router.ts';
 import { type CommitPlan, Committer, type Supervisor } from './committer.ts';
 import { Heartbeat } from './heartbeat.ts';
-import { type HeldLock, leavesLock, type Mutation, mutationsOf } from './mutations.ts';
+import { type HeldLock, leavesLock, mutationsOf } from './mutations.ts';
 import type { Operation } from './operation.ts';
 import { type LockWish, PessimisticLocks } from './pessimistic-locks.ts';
 import { ReadSet } from './read-set.ts';
+import { ReadValidator, type RepeatableQuery } from './read-validator.ts';
+import { type PendingWrite, PendingWrites, type ReadView } from './read-view.ts';
 import { Snapshot } from './snapshot.ts';
 import { type PrefetchHint, StepQueue } from './step-queue.ts';
 import type { TxnContext } from './txn-context.ts';
@@ -49,21 +51,6 @@ const DEFAULT_MAX_BYTES = 100 * 1024 * 1024;
 /** The state of a transaction. `undetermined` means that the commit response was lost and the outcome is unknown. */
 export type TransactionState = 'active' | 'committing' | 'committed' | 'rolled back' | 'undetermined';
 
-/** A put, or a deletion if the value is undefined. */
-export interface PendingWrite {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array | undefined;
-}
-
-/** What a transaction sees of a key range at one point in time. Its later writes do not change the view. */
-export interface ReadView {
-  readonly snapshot: Snapshot;
-  /** In key order. The bytes belong to the transaction and must not be modified. */
-  readonly writes: readonly PendingWrite[];
-  /** The transaction's timeout and signal. */
-  readonly options: ReadOptions;
-}
-
 type Keys = readonly (Uint8Array | StoreRange)[];
 
 /** The purpose of a lock request. */
@@ -74,7 +61,7 @@ interface LockPurpose {
 }
 
 /**
- * An ACID transaction over any keys and regions, with snapshot isolation. Reads see the data committed before it began,
+ * An ACID transaction over any keys and regions, serializable by default. Reads see the data committed before it began,
  * and its own writes, which are buffered in memory until the commit. Calls may overlap. Finish it with `commit` or
  * `rollback`. With `await using`, an uncommitted transaction is rolled back automatically.
  */
@@ -92,7 +79,7 @@ export class Transaction {
   readonly #snapshot: Snapshot;
   readonly #hold: Disposable;
   /** Present if the transaction is serializable. */
-  readonly #reads: ReadSet | undefined;
+  readonly #reads: ReadSet<RepeatableQuery> | undefined;
   readonly #buffer: WriteBuffer;
   readonly #heartbeat: Heartbeat;
   readonly #locks: PessimisticLocks;
@@ -118,8 +105,8 @@ export class Transaction {
     const hasLimits = timeoutMs !== undefined || signal !== undefined;
     this.#limits = hasLimits ? { ...(timeoutMs && { timeoutMs }), ...(signal && { signal }) } : undefined;
     this.#extra = transactionExtraOf(options);
-    const maxBytes = options.maxTxnBytes ?? DEFAULT_MAX_BYTES;
-    const reads = options.isolation === 'serializable' ? new ReadSet(maxBytes) : undefined;
+    const { isolation = 'serializable', maxTxnBytes: maxBytes = DEFAULT_MAX_BYTES } = options;
+    const reads = isolation === 'serializable' ? new ReadSet<RepeatableQuery>() : undefined;
     this.#reads = reads;
     this.#snapshot = new Snapshot(context, startTs, this.#extra, readingOf(options), {
       isHeld: true,
@@ -170,6 +157,14 @@ export class Transaction {
     return await this.#snapshot.getStoreKey(storeKey, this.#limited(options));
   }
 
+  /** @internal Like {@link Transaction.get}, but the commit does not depend on the value. */
+  async peek(key: Uint8Array): Promise<Uint8Array | undefined> {
+    const storeKey = this.#start(key);
+    const written = this.#buffer.get(storeKey);
+    if (written !== undefined) return detached(written.value);
+    return await this.#snapshot.recordedBy(undefined).getStoreKey(storeKey, this.#limited({}));
+  }
+
   /** Returns the values in the order of `keys`, with undefined for each key that does not exist. */
   async batchGet(keys: Iterable<Bytes>, options: ReadOptions = {}): Promise<(Uint8Array | undefined)[]> {
     checkArgument('txn.batchGet', 'the keys', keys, LIST);
@@ -193,9 +188,9 @@ export class Transaction {
   }
 
   /** @internal Returns a view whose scans all ignore the writes that are made from now on. */
-  frozen(): Pick<Transaction, 'scan'> & { release(): void } {
+  frozen(): Pick<Transaction, 'scan'> {
     const checkpoint = this.#buffer.checkpoint();
-    return { scan: (options = {}) => this.#scan(options, checkpoint), release: () => this.#buffer.release(checkpoint) };
+    return { scan: (options = {}) => this.#scan(options, checkpoint) };
   }
 
   async *#scan(options: TxnScanOptions, shared?: Checkpoint): AsyncGenerator<KvPair, void, undefined> {
@@ -211,26 +206,29 @@ export class Transaction {
     // Keys deleted in this transaction still count toward the store's limit, so the limit cannot be pushed down.
     const storeLimit = limit > 0 && this.#buffer.touches(range) ? Number.POSITIVE_INFINITY : limit;
     let left = limit;
-    try {
-      for await (const { pairs, covered } of this.#snapshot.steps(range, this.#limited(options), storeLimit)) {
-        for (const pair of this.#buffer.merge(checkpoint, pairs, covered, reverse, keys.storeKey, keys.userKey)) {
-          yield keyOnly ? { key: pair.key, value: pair.value.subarray(0, 0) } : pair;
-          if (--left <= 0) return;
-        }
+    for await (const { pairs, covered } of this.#snapshot.steps(range, this.#limited(options), storeLimit)) {
+      for (const pair of this.#buffer.merge(checkpoint, pairs, covered, reverse, keys.storeKey, keys.userKey)) {
+        yield keyOnly ? { key: pair.key, value: pair.value.subarray(0, 0) } : pair;
+        if (--left <= 0) return;
       }
-    } finally {
-      if (shared === undefined) this.#buffer.release(checkpoint);
     }
   }
 
-  /** @internal `range` and the keys of the result are the application's keys, without a keyspace prefix. */
+  /** @internal The view is meant for `range`, which has the application's keys, without a keyspace prefix. */
   readView(range: StoreRange): ReadView {
     this.#check();
     const { keys } = this.#context;
-    const writes = this.#buffer
-      .within(rangeOf(keys, range))
-      .map(({ key, value }) => ({ key: keys.userKey(key), value }));
-    return { snapshot: this.#snapshot, writes, options: this.#limited({}) };
+    const buffer = this.#buffer;
+    // The queries that a validation may repeat keep their views alive.
+    this.#reads?.reserve(buffer.historyBytes);
+    buffer.historyBytes = 0;
+    const writes = buffer.touches(rangeOf(keys, range)) ? new PendingWrites(buffer, keys) : undefined;
+    return { snapshot: this.#snapshot, writes, reads: this.#reads, options: this.#limited({}) };
+  }
+
+  /** @internal Returns the current writes in a range of the application's keys, in key order. */
+  writesIn(range: StoreRange): PendingWrite[] {
+    return [...(this.readView(range).writes?.within(range) ?? [])];
   }
 
   // Writes
@@ -451,7 +449,7 @@ export class Transaction {
       onePc,
       causalConsistency: causalConsistency && !this.#locks.isAheadOfOracle,
       commitLimit: this.#commitLimits === undefined ? undefined : () => this.#commitLimit(),
-      validate: reads && ((commitTs, lockTs) => this.#validate(reads, { commitTs, lockTs }, mutations, options)),
+      validator: reads && this.#validatorOf(reads, options),
       extra: this.#extra,
       heartbeat: this.#heartbeat,
       supervisor: this.supervisor,
@@ -463,7 +461,7 @@ export class Transaction {
         this.#context,
         'then' in prepared ? await prepared : prepared,
         operation,
-      ).run();
+      ).run(this.#limited(options));
       this.#end('committed');
       return commitTs === 0n ? this.startTs : commitTs;
     } catch (error) {
@@ -472,26 +470,17 @@ export class Transaction {
     }
   }
 
-  async #validate(
-    reads: ReadSet,
-    { commitTs, lockTs }: { readonly commitTs: bigint; readonly lockTs: bigint },
-    mutations: readonly Mutation[],
-    options: CallOptions,
-  ): Promise<void> {
-    // An application without serializable transactions does not load the messages of the coprocessor.
-    const { ReadValidator } = await import('./read-validator.ts');
-    // A pessimistic lock protects its key only from the time at which it was acquired.
-    const checked = new Set(this.isPessimistic ? [] : mutations.filter(leavesLock).map(({ key }) => latin1(key)));
-    const validation = {
-      reads,
-      startTs: this.startTs,
-      lockTs,
-      commitTs,
-      checked,
-      extra: this.#extra,
-      options: this.#limited(options),
+  /** HOT: returns undefined if the prewrite checks every key that was read. */
+  #validatorOf(reads: ReadSet<RepeatableQuery>, options: CallOptions): ReadValidator | undefined {
+    const isChecked = (name: string): boolean => {
+      // A pessimistic lock protects its key only from the time at which it was acquired.
+      if (this.isPessimistic) return false;
+      const write = this.#buffer.named(name);
+      return write === undefined ? this.#locks.held.has(name) : write.value !== undefined || !write.mustBeNew;
     };
-    await new ReadValidator(this.#context, validation).run();
+    if (!ReadValidator.isNeeded({ reads, isChecked })) return undefined;
+    const validation = { reads, isChecked, startTs: this.startTs, extra: this.#extra, options: this.#limited(options) };
+    return new ReadValidator(this.#context, validation);
   }
 
   /**

@@ -7,6 +7,7 @@ import { compareBytes, copyBytes } from '@tessera/base';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import type * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { Op } from '@tessera/proto/kvrpcpb';
+import * as tesserapb from '@tessera/proto/tesserapb';
 import * as tikvpb from '@tessera/proto/tikvpb';
 import { type ClientError, RequestRejectedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
@@ -71,6 +72,8 @@ export interface PlanPage {
 export interface Prewritten {
   readonly minCommitTs: bigint;
   readonly onePcCommitTs: bigint;
+  /** Whether nothing was written, because a key of the request's `readCheck` may have changed. */
+  readonly readsChanged: boolean;
 }
 
 export interface PessimisticallyLocked {
@@ -183,7 +186,23 @@ function readCommands(keys: KeySpace, slab: ValueSlab) {
       return { data: copyBytes(data), region: call.region as CachedRegion, covered };
     },
   };
-  return { get, batchGet, scan, plan } as const;
+
+  /** Returns the keys that have changed, or undefined if any of them may have. */
+  const checkReads: Command<
+    Open<tesserapb.CheckReadsRequestInit>,
+    tesserapb.CheckReadsResponse,
+    Uint8Array[] | undefined
+  > = {
+    name: 'CheckReads',
+    kind: undefined,
+    method: tesserapb.Tessera.CheckReads,
+    effect: 'read',
+    output: ({ error, changedKeys, hasMore }) => {
+      if (error !== undefined) return keyFailure('CheckReads', keys, error);
+      return hasMore ? undefined : changedKeys.map(copyBytes);
+    },
+  };
+  return { get, batchGet, scan, plan, checkReads } as const;
 }
 
 /** Clips ranges to the region, because stores reject ranges that extend beyond it. */
@@ -217,8 +236,8 @@ function writeCommands(keys: KeySpace, slab: ValueSlab) {
     method: tikvpb.Tikv.KvPrewrite,
     effect: 'write',
     marksRetries: true,
-    output: ({ errors, minCommitTs, onePcCommitTs }) =>
-      keyErrors('KvPrewrite', keys, errors) ?? { minCommitTs, onePcCommitTs },
+    output: ({ errors, minCommitTs, onePcCommitTs, readsChanged }) =>
+      keyErrors('KvPrewrite', keys, errors) ?? { minCommitTs, onePcCommitTs, readsChanged },
   };
 
   const flush: Command<Open<kvrpcpb.FlushRequestInit>, kvrpcpb.FlushResponse, undefined | Locked> = {
@@ -268,7 +287,10 @@ function writeCommands(keys: KeySpace, slab: ValueSlab) {
     },
   };
 
-  return { prewrite, flush, commit, pessimisticLock } as const;
+  /** A request with `waitOnly`. */
+  const awaitLock: typeof pessimisticLock = { ...pessimisticLock, effect: 'read' };
+
+  return { prewrite, flush, commit, pessimisticLock, awaitLock } as const;
 }
 
 function endCommands(keys: KeySpace) {

@@ -45,6 +45,8 @@ export class TxnContext {
   readonly keyspaceId: number | undefined;
   /** If this is the only client, transactions that began before this timestamp are dead. Otherwise it is 0n. */
   readonly aloneSince: bigint;
+  /** The monotonic time until which the stores are assumed not to check the reads of serializable transactions. */
+  uncheckedUntilMs = 0;
 
   constructor(
     env: TxnEnv,

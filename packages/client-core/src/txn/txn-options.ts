@@ -59,7 +59,8 @@ export interface SnapshotOptions {
 export interface BeginOptions extends Omit<SnapshotOptions, 'staleRead' | 'isolation'>, CallOptions {
   /**
    * With 'serializable', the commit rejects with {@link ReadConflictError} if a key, range or query result that the
-   * transaction read has changed. It then always uses two-phase commit. Default: 'snapshot'.
+   * transaction read has changed. With 'snapshot', only the keys that it writes or locks are checked, which allows write
+   * skew. Default: 'serializable'.
    */
   readonly isolation?: 'snapshot' | 'serializable';
   /** Locks keys when they are written, so that transactions wait instead of conflicting at commit. Default: false. */

@@ -13,6 +13,9 @@ import { AlreadyExistsError, TxnTooLargeError } from './txn-errors.ts';
 
 /** client-go's limit. It leaves space for overhead within the maximum size of a Raft entry (8 MiB). */
 const MAX_ENTRY_BYTES = 6 * 1024 * 1024;
+/** Up to this many new keys are inserted into the sorted ones, which costs much less than merging. */
+const INSERTED_KEYS_MAX = 32; // DRAWN: 1
+const CHUNK_KEYS = 64; // DRAWN: 1, 2
 
 /**
  * This is a class because V8 may decide, while one large transaction runs, to allocate an object literal in the old
@@ -25,6 +28,9 @@ export class BufferedWrite {
   readonly value: Uint8Array | undefined;
   /** Whether the key must not have existed before the transaction. The first write of the key decides. */
   readonly mustBeNew: boolean;
+  /** The numbers of the epochs of this write, and of the first write of its key. */
+  epoch = 0;
+  firstEpoch = 0;
 
   constructor(key: Uint8Array, value: Uint8Array | undefined, mustBeNew: boolean) {
     this.key = key;
@@ -38,8 +44,16 @@ export function detached<T extends Uint8Array | undefined>(bytes: T): T {
   return (bytes && Uint8Array.prototype.slice.call(bytes)) as T;
 }
 
-/** An earlier state of the buffer: for each key that was written since then, the write that it had, if any. */
-export type Checkpoint = Map<string, BufferedWrite | undefined>;
+/**
+ * The writes between two checkpoints. An epoch refers only to later ones, so the garbage collector frees the history that
+ * no reader needs.
+ */
+export interface Checkpoint {
+  readonly number: number;
+  /** The writes of earlier epochs that this one has replaced. */
+  replaced: Map<string, BufferedWrite> | undefined;
+  next: Checkpoint | undefined;
+}
 
 export class WriteBuffer {
   readonly #maxBytes: number;
@@ -48,7 +62,12 @@ export class WriteBuffer {
   /** Keys that are not in `#sorted` yet. */
   #unsorted: string[] = [];
   #sizeBytes = 0;
-  #checkpoints: Set<Checkpoint> | undefined;
+  /** The current epoch, once a checkpoint has been taken. */
+  #epoch: Checkpoint | undefined;
+  /** Whether the next write begins a new epoch. */
+  #isEpochClosed = false;
+  /** The size of the replaced writes that checkpoints have kept so far. */
+  historyBytes = 0;
   /** Set if the buffer counts toward the memory limit of an embedded database. */
   memory: BufferMemory | undefined = undefined;
 
@@ -64,14 +83,16 @@ export class WriteBuffer {
     return this.#sizeBytes;
   }
 
-  /** Returns the written keys in order, as latin1 strings. */
+  /** Returns the written keys in order, as latin1 strings. The result is valid until the next write. */
   names(): readonly string[] {
-    if (this.#unsorted.length > 0) {
-      this.#unsorted.sort();
-      // The array consists of two sorted runs, which Timsort merges in one pass.
-      this.#sorted = this.#sorted.length === 0 ? this.#unsorted : this.#sorted.concat(this.#unsorted).sort();
-      this.#unsorted = [];
-    }
+    const [sorted, unsorted] = [this.#sorted, this.#unsorted];
+    if (unsorted.length === 0) return sorted;
+    if (sorted.length === 0) this.#sorted = unsorted.sort();
+    else if (unsorted.length <= INSERTED_KEYS_MAX)
+      for (const name of unsorted) sorted.splice(lowerBound(sorted, name), 0, name);
+    // The array consists of two sorted runs, which Timsort merges in one pass.
+    else this.#sorted = sorted.concat(unsorted.sort()).sort();
+    this.#unsorted = [];
     return this.#sorted;
   }
 
@@ -100,7 +121,7 @@ export class WriteBuffer {
   }
 
   /** Applies puts and deletions in order. If one of them exceeds a limit, it throws and applies none. */
-  writeAll(changes: readonly Omit<BufferedWrite, 'mustBeNew'>[]): void {
+  writeAll(changes: readonly Pick<BufferedWrite, 'key' | 'value'>[]): void {
     const writes = new Map<string, BufferedWrite>();
     for (const { key, value } of changes) {
       const name = latin1(key);
@@ -153,34 +174,65 @@ export class WriteBuffer {
   }
 
   #store(name: string, write: BufferedWrite): void {
-    if (this.#checkpoints !== undefined) {
-      for (const checkpoint of this.#checkpoints)
-        if (!checkpoint.has(name)) checkpoint.set(name, this.#writes.get(name));
-    }
+    if (this.#epoch !== undefined) this.#keepHistory(this.#epoch, name, write);
     const { size } = this.#writes;
     this.#writes.set(name, write);
     if (this.#writes.size > size) this.#unsorted.push(name);
   }
 
-  /** Preserves the current state for {@link merge} until it is released. */
+  #keepHistory(last: Checkpoint, name: string, write: BufferedWrite): void {
+    const epoch = this.#isEpochClosed
+      ? (last.next = { number: last.number + 1, replaced: undefined, next: undefined })
+      : last;
+    [this.#epoch, this.#isEpochClosed] = [epoch, false];
+    const before = this.#writes.get(name);
+    write.epoch = epoch.number;
+    write.firstEpoch = before?.firstEpoch ?? epoch.number;
+    if (before === undefined || before.epoch === epoch.number) return;
+    (epoch.replaced ??= new Map()).set(name, before);
+    this.historyBytes += before.key.length + (before.value?.length ?? 0);
+  }
+
+  /** Returns the current state, which later writes do not change. */
   checkpoint(): Checkpoint {
-    const checkpoint: Checkpoint = new Map();
-    (this.#checkpoints ??= new Set()).add(checkpoint);
-    return checkpoint;
+    this.#isEpochClosed = true;
+    return (this.#epoch ??= { number: 0, replaced: undefined, next: undefined });
   }
 
-  release(checkpoint: Checkpoint): void {
-    this.#checkpoints?.delete(checkpoint);
+  /** Returns the write that a latin1 key had at `checkpoint`. */
+  namedAt(checkpoint: Checkpoint, name: string): BufferedWrite | undefined {
+    const write = this.#writes.get(name);
+    if (write === undefined || write.epoch <= checkpoint.number) return write;
+    if (write.firstEpoch > checkpoint.number) return undefined;
+    let epoch = checkpoint.next;
+    while (epoch !== undefined && epoch.replaced?.has(name) !== true) epoch = epoch.next;
+    return epoch?.replaced?.get(name);
   }
 
-  /** The current writes in `range`, in key order. Later writes do not change the result. */
-  within(range: StoreRange): BufferedWrite[] {
-    return this.#writes.size === 0 ? [] : this.#slice(range).map((name) => this.#writes.get(name) as BufferedWrite);
+  /** Yields the writes that `range` had at `checkpoint`, in key order or in reverse. Writes may happen meanwhile. */
+  *within(checkpoint: Checkpoint, range: StoreRange, reverse = false): Generator<BufferedWrite, void> {
+    for (let last: string | undefined; ;) {
+      const names = this.names();
+      let [from, to] = this.#bounds(range);
+      if (last !== undefined && reverse) to = lowerBound(names, last);
+      else if (last !== undefined) from = lowerBound(names, last) + 1;
+      if (from >= to) return;
+      const chunk = reverse
+        ? names.slice(Math.max(from, to - CHUNK_KEYS), to).reverse()
+        : names.slice(from, Math.min(to, from + CHUNK_KEYS));
+      for (const name of chunk) {
+        const write = this.namedAt(checkpoint, name);
+        if (write !== undefined) yield write;
+      }
+      last = chunk.at(-1);
+    }
   }
 
   /** Whether anything in the range was written. */
   touches(range: StoreRange): boolean {
-    return this.#writes.size > 0 && this.#slice(range).length > 0;
+    if (this.#writes.size === 0) return false;
+    const [from, to] = this.#bounds(range);
+    return from < to;
   }
 
   /** Merges the writes as of `checkpoint` into the snapshot's `pairs`, which cover `range`. The result has user keys. */
@@ -193,11 +245,10 @@ export class WriteBuffer {
     userKey: (storeKey: Uint8Array) => Uint8Array,
   ): readonly KvPair[] {
     if (this.#writes.size === 0) return pairs;
-    const written = this.#slice(range);
+    const written = this.names().slice(...this.#bounds(range));
     if (written.length === 0) return pairs;
     if (reverse) written.reverse();
-    const writeOf = (name: string): BufferedWrite | undefined =>
-      (checkpoint.has(name) ? checkpoint : this.#writes).get(name);
+    const writeOf = (name: string): BufferedWrite | undefined => this.namedAt(checkpoint, name);
     const merged: KvPair[] = [];
     let next = 0;
     const takeUntil = (name: string | undefined): void => {
@@ -218,10 +269,8 @@ export class WriteBuffer {
     return merged;
   }
 
-  #slice({ start, end }: StoreRange): string[] {
+  #bounds({ start, end }: StoreRange): [from: number, to: number] {
     const names = this.names();
-    const from = lowerBound(names, latin1(start));
-    const to = end.length === 0 ? names.length : lowerBound(names, latin1(end));
-    return names.slice(from, to);
+    return [lowerBound(names, latin1(start)), end.length === 0 ? names.length : lowerBound(names, latin1(end))];
   }
 }

@@ -437,6 +437,8 @@ export interface PrewriteRequestInit {
   readonly assertionLevel?: AssertionLevel | undefined;
   readonly forUpdateTsConstraints?: readonly PrewriteRequest_ForUpdateTSConstraintInit[] | undefined;
   readonly txnFileChunks?: readonly bigint[] | undefined;
+  readonly readCheck?: ReadCheckInit | undefined;
+  readonly fenceOwnerTs?: bigint | undefined;
 }
 
 export class PrewriteRequest {
@@ -458,6 +460,8 @@ export class PrewriteRequest {
   declare assertionLevel: AssertionLevel;
   declare forUpdateTsConstraints: readonly PrewriteRequest_ForUpdateTSConstraint[];
   declare txnFileChunks: readonly bigint[];
+  declare readCheck: ReadCheck | undefined;
+  declare fenceOwnerTs: bigint;
 
   constructor() {
     this.context = undefined;
@@ -477,6 +481,8 @@ export class PrewriteRequest {
     this.assertionLevel = 0;
     this.forUpdateTsConstraints = EMPTY_LIST;
     this.txnFileChunks = EMPTY_LIST;
+    this.readCheck = undefined;
+    this.fenceOwnerTs = 0n;
   }
 
   static merge(m: PrewriteRequest, r: Reader): PrewriteRequest {
@@ -516,6 +522,8 @@ export class PrewriteRequest {
           r.leave(outer);
           continue;
         }
+        case 10001: { if (tag !== 80010) break; const outer = r.enter(); m.readCheck = ReadCheck.merge(m.readCheck ?? new ReadCheck(), r); r.leave(outer); continue; }
+        case 10002: { if (tag !== 80016) break; m.fenceOwnerTs = r.uint64Big(); continue; }
       }
       r.skip(tag);
     }
@@ -540,6 +548,8 @@ export class PrewriteRequest {
     { const v = m.assertionLevel; if (v !== undefined && v !== 0) { w.tag(120); w.signed(v); } }
     { const v = m.forUpdateTsConstraints; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(130); const at = w.begin(); PrewriteRequest_ForUpdateTSConstraint.write(v[i] as PrewriteRequest_ForUpdateTSConstraintInit, w); w.end(at); } } }
     { const v = m.txnFileChunks; if (v !== undefined && v.length > 0) { w.tag(802); const at = w.begin(); for (let i = 0; i < v.length; i++) w.big(v[i] as bigint); w.end(at); } }
+    { const v = m.readCheck; if (v !== undefined) { w.tag(80010); const at = w.begin(); ReadCheck.write(v, w); w.end(at); } }
+    { const v = m.fenceOwnerTs; if (v !== undefined && v !== 0n) { w.tag(80016); w.big(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -550,6 +560,7 @@ export class PrewriteRequest {
       case 12: return 'list';
       case 16: return PrewriteRequest_ForUpdateTSConstraint;
       case 100: return 'varints';
+      case 10001: return ReadCheck;
       default: return undefined;
     }
   }
@@ -575,6 +586,8 @@ export class PrewriteRequest {
     if (init.assertionLevel !== undefined) { const v = c.field(PrewriteRequest, 'assertionLevel', m.assertionLevel, init.assertionLevel); if (v === undefined) return undefined; m.assertionLevel = v; }
     if (init.forUpdateTsConstraints !== undefined) { const v = c.field(PrewriteRequest, 'forUpdateTsConstraints', m.forUpdateTsConstraints, init.forUpdateTsConstraints); if (v === undefined) return undefined; m.forUpdateTsConstraints = v; }
     if (init.txnFileChunks !== undefined) { const v = c.field(PrewriteRequest, 'txnFileChunks', m.txnFileChunks, init.txnFileChunks); if (v === undefined) return undefined; m.txnFileChunks = v; }
+    if (init.readCheck !== undefined) { const v = c.field(PrewriteRequest, 'readCheck', m.readCheck, init.readCheck); if (v === undefined) return undefined; m.readCheck = v; }
+    if (init.fenceOwnerTs !== undefined) { const v = c.field(PrewriteRequest, 'fenceOwnerTs', m.fenceOwnerTs, init.fenceOwnerTs); if (v === undefined) return undefined; m.fenceOwnerTs = v; }
     return m;
   }
 
@@ -646,12 +659,78 @@ export class PrewriteRequest_ForUpdateTSConstraint {
   }
 }
 
+export interface ReadCheckInit {
+  readonly readTs?: bigint | undefined;
+  readonly commitTs?: bigint | undefined;
+  readonly keys?: readonly Uint8Array[] | undefined;
+  readonly ranges?: readonly KeyRangeInit[] | undefined;
+}
+
+export class ReadCheck {
+  static readonly typeName = 'kvrpcpb.ReadCheck';
+  declare readTs: bigint;
+  declare commitTs: bigint;
+  declare keys: readonly Uint8Array[];
+  declare ranges: readonly KeyRange[];
+
+  constructor() {
+    this.readTs = 0n;
+    this.commitTs = 0n;
+    this.keys = EMPTY_LIST;
+    this.ranges = EMPTY_LIST;
+  }
+
+  static merge(m: ReadCheck, r: Reader): ReadCheck {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.readTs = r.uint64Big(); continue; }
+        case 2: { if (tag !== 16) break; m.commitTs = r.uint64Big(); continue; }
+        case 3: { if (tag !== 26) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
+        case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.ranges === EMPTY_LIST) m.ranges = []; (m.ranges as KeyRange[]).push(KeyRange.merge(new KeyRange(), r)); r.leave(outer); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: ReadCheckInit, w: Writer): void {
+    { const v = m.readTs; if (v !== undefined && v !== 0n) { w.tag(8); w.big(v); } }
+    { const v = m.commitTs; if (v !== undefined && v !== 0n) { w.tag(16); w.big(v); } }
+    { const v = m.keys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.bytes(v[i] as Uint8Array); } } }
+    { const v = m.ranges; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(34); const at = w.begin(); KeyRange.write(v[i] as KeyRangeInit, w); w.end(at); } } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 3: return 'list';
+      case 4: return KeyRange;
+      default: return undefined;
+    }
+  }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'ranges': return KeyRange; default: return undefined; } }
+
+  static read(r: Reader): ReadCheck {
+    return ReadCheck.merge(new ReadCheck(), r);
+  }
+
+  static decode(bytes: Uint8Array): ReadCheck {
+    return ReadCheck.merge(new ReadCheck(), new Reader(bytes));
+  }
+
+  static encode(m: ReadCheckInit): Uint8Array {
+    return encodeWith(ReadCheck.write, m);
+  }
+}
+
 export interface PrewriteResponseInit {
   readonly regionError?: errorpb.ErrorInit | undefined;
   readonly errors?: readonly KeyErrorInit[] | undefined;
   readonly minCommitTs?: bigint | undefined;
   readonly onePcCommitTs?: bigint | undefined;
   readonly execDetailsV2?: ExecDetailsV2Init | undefined;
+  readonly readsChanged?: boolean | undefined;
 }
 
 export class PrewriteResponse {
@@ -661,6 +740,7 @@ export class PrewriteResponse {
   declare minCommitTs: bigint;
   declare onePcCommitTs: bigint;
   declare execDetailsV2: ExecDetailsV2 | undefined;
+  declare readsChanged: boolean;
 
   constructor() {
     this.regionError = undefined;
@@ -668,6 +748,7 @@ export class PrewriteResponse {
     this.minCommitTs = 0n;
     this.onePcCommitTs = 0n;
     this.execDetailsV2 = undefined;
+    this.readsChanged = false;
   }
 
   static merge(m: PrewriteResponse, r: Reader): PrewriteResponse {
@@ -679,6 +760,7 @@ export class PrewriteResponse {
         case 3: { if (tag !== 24) break; m.minCommitTs = r.uint64Big(); continue; }
         case 4: { if (tag !== 32) break; m.onePcCommitTs = r.uint64Big(); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); m.execDetailsV2 = ExecDetailsV2.merge(m.execDetailsV2 ?? new ExecDetailsV2(), r); r.leave(outer); continue; }
+        case 10001: { if (tag !== 80008) break; m.readsChanged = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -691,6 +773,7 @@ export class PrewriteResponse {
     { const v = m.minCommitTs; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
     { const v = m.onePcCommitTs; if (v !== undefined && v !== 0n) { w.tag(32); w.big(v); } }
     { const v = m.execDetailsV2; if (v !== undefined) { w.tag(42); const at = w.begin(); ExecDetailsV2.write(v, w); w.end(at); } }
+    { const v = m.readsChanged; if (v !== undefined && v) { w.tag(80008); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -709,6 +792,7 @@ export class PrewriteResponse {
     if (init.minCommitTs !== undefined) { const v = c.field(PrewriteResponse, 'minCommitTs', m.minCommitTs, init.minCommitTs); if (v === undefined) return undefined; m.minCommitTs = v; }
     if (init.onePcCommitTs !== undefined) { const v = c.field(PrewriteResponse, 'onePcCommitTs', m.onePcCommitTs, init.onePcCommitTs); if (v === undefined) return undefined; m.onePcCommitTs = v; }
     if (init.execDetailsV2 !== undefined) { const v = c.field(PrewriteResponse, 'execDetailsV2', m.execDetailsV2, init.execDetailsV2); if (v === undefined) return undefined; m.execDetailsV2 = v; }
+    if (init.readsChanged !== undefined) { const v = c.field(PrewriteResponse, 'readsChanged', m.readsChanged, init.readsChanged); if (v === undefined) return undefined; m.readsChanged = v; }
     return m;
   }
 
@@ -741,6 +825,7 @@ export interface PessimisticLockRequestInit {
   readonly lockOnlyIfExists?: boolean | undefined;
   readonly wakeUpMode?: PessimisticLockWakeUpMode | undefined;
   readonly pageBytes?: number | undefined;
+  readonly waitOnly?: boolean | undefined;
 }
 
 export class PessimisticLockRequest {
@@ -761,6 +846,7 @@ export class PessimisticLockRequest {
   declare lockOnlyIfExists: boolean;
   declare wakeUpMode: PessimisticLockWakeUpMode;
   declare pageBytes: number;
+  declare waitOnly: boolean;
 
   constructor() {
     this.context = undefined;
@@ -778,6 +864,7 @@ export class PessimisticLockRequest {
     this.lockOnlyIfExists = false;
     this.wakeUpMode = 0;
     this.pageBytes = 0;
+    this.waitOnly = false;
   }
 
   static merge(m: PessimisticLockRequest, r: Reader): PessimisticLockRequest {
@@ -799,6 +886,7 @@ export class PessimisticLockRequest {
         case 13: { if (tag !== 104) break; m.lockOnlyIfExists = r.bool(); continue; }
         case 14: { if (tag !== 112) break; m.wakeUpMode = r.int32(); continue; }
         case 10001: { if (tag !== 80008) break; m.pageBytes = r.uint32(); continue; }
+        case 10002: { if (tag !== 80016) break; m.waitOnly = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -821,6 +909,7 @@ export class PessimisticLockRequest {
     { const v = m.lockOnlyIfExists; if (v !== undefined && v) { w.tag(104); w.bool(v); } }
     { const v = m.wakeUpMode; if (v !== undefined && v !== 0) { w.tag(112); w.signed(v); } }
     { const v = m.pageBytes; if (v !== undefined && v !== 0) { w.tag(80008); w.unsigned(v); } }
+    { const v = m.waitOnly; if (v !== undefined && v) { w.tag(80016); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -1152,6 +1241,7 @@ export interface TxnHeartBeatRequestInit {
   readonly adviseLockTtl?: number | undefined;
   readonly minCommitTs?: bigint | undefined;
   readonly isTxnFile?: boolean | undefined;
+  readonly expectsLock?: boolean | undefined;
 }
 
 export class TxnHeartBeatRequest {
@@ -1162,6 +1252,7 @@ export class TxnHeartBeatRequest {
   declare adviseLockTtl: number;
   declare minCommitTs: bigint;
   declare isTxnFile: boolean;
+  declare expectsLock: boolean;
 
   constructor() {
     this.context = undefined;
@@ -1170,6 +1261,7 @@ export class TxnHeartBeatRequest {
     this.adviseLockTtl = 0;
     this.minCommitTs = 0n;
     this.isTxnFile = false;
+    this.expectsLock = false;
   }
 
   static merge(m: TxnHeartBeatRequest, r: Reader): TxnHeartBeatRequest {
@@ -1182,6 +1274,7 @@ export class TxnHeartBeatRequest {
         case 4: { if (tag !== 32) break; m.adviseLockTtl = r.uint64Saturating(); continue; }
         case 5: { if (tag !== 40) break; m.minCommitTs = r.uint64Big(); continue; }
         case 100: { if (tag !== 800) break; m.isTxnFile = r.bool(); continue; }
+        case 10001: { if (tag !== 80008) break; m.expectsLock = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -1195,6 +1288,7 @@ export class TxnHeartBeatRequest {
     { const v = m.adviseLockTtl; if (v !== undefined && v !== 0) { w.tag(32); w.unsignedSaturating(v); } }
     { const v = m.minCommitTs; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
     { const v = m.isTxnFile; if (v !== undefined && v) { w.tag(800); w.bool(v); } }
+    { const v = m.expectsLock; if (v !== undefined && v) { w.tag(80008); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

@@ -622,6 +622,7 @@ export const RangeCommand = {
   Flashback: 2,
   Import: 3,
   Restore: 4,
+  Transaction: 5,
 } as const;
 /** Unknown values are kept. */
 export type RangeCommand = number;

@@ -7,6 +7,130 @@ import * as kvrpcpb from './kvrpcpb.ts';
 import * as metapb from './metapb.ts';
 import * as pdpb from './pdpb.ts';
 
+export interface CheckReadsRequestInit {
+  readonly context?: kvrpcpb.ContextInit | undefined;
+  readonly check?: kvrpcpb.ReadCheckInit | undefined;
+  readonly startVersion?: bigint | undefined;
+}
+
+export class CheckReadsRequest {
+  static readonly typeName = 'tesserapb.CheckReadsRequest';
+  declare context: kvrpcpb.Context | undefined;
+  declare check: kvrpcpb.ReadCheck | undefined;
+  declare startVersion: bigint;
+
+  constructor() {
+    this.context = undefined;
+    this.check = undefined;
+    this.startVersion = 0n;
+  }
+
+  static merge(m: CheckReadsRequest, r: Reader): CheckReadsRequest {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = kvrpcpb.Context.merge(m.context ?? new kvrpcpb.Context(), r); r.leave(outer); continue; }
+        case 2: { if (tag !== 18) break; const outer = r.enter(); m.check = kvrpcpb.ReadCheck.merge(m.check ?? new kvrpcpb.ReadCheck(), r); r.leave(outer); continue; }
+        case 3: { if (tag !== 24) break; m.startVersion = r.uint64Big(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: CheckReadsRequestInit, w: Writer): void {
+    { const v = m.context; if (v !== undefined) { w.tag(10); const at = w.begin(); kvrpcpb.Context.write(v, w); w.end(at); } }
+    { const v = m.check; if (v !== undefined) { w.tag(18); const at = w.begin(); kvrpcpb.ReadCheck.write(v, w); w.end(at); } }
+    { const v = m.startVersion; if (v !== undefined && v !== 0n) { w.tag(24); w.big(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return kvrpcpb.Context;
+      case 2: return kvrpcpb.ReadCheck;
+      default: return undefined;
+    }
+  }
+
+  static classOf(field: string): (new () => object) | undefined { switch (field) { case 'context': return kvrpcpb.Context; default: return undefined; } }
+
+  static read(r: Reader): CheckReadsRequest {
+    return CheckReadsRequest.merge(new CheckReadsRequest(), r);
+  }
+
+  static decode(bytes: Uint8Array): CheckReadsRequest {
+    return CheckReadsRequest.merge(new CheckReadsRequest(), new Reader(bytes));
+  }
+
+  static encode(m: CheckReadsRequestInit): Uint8Array {
+    return encodeWith(CheckReadsRequest.write, m);
+  }
+}
+
+export interface CheckReadsResponseInit {
+  readonly regionError?: errorpb.ErrorInit | undefined;
+  readonly error?: kvrpcpb.KeyErrorInit | undefined;
+  readonly changedKeys?: readonly Uint8Array[] | undefined;
+  readonly hasMore?: boolean | undefined;
+}
+
+export class CheckReadsResponse {
+  static readonly typeName = 'tesserapb.CheckReadsResponse';
+  declare regionError: errorpb.Error | undefined;
+  declare error: kvrpcpb.KeyError | undefined;
+  declare changedKeys: readonly Uint8Array[];
+  declare hasMore: boolean;
+
+  constructor() {
+    this.regionError = undefined;
+    this.error = undefined;
+    this.changedKeys = EMPTY_LIST;
+    this.hasMore = false;
+  }
+
+  static merge(m: CheckReadsResponse, r: Reader): CheckReadsResponse {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 10) break; const outer = r.enter(); m.regionError = errorpb.Error.merge(m.regionError ?? new errorpb.Error(), r); r.leave(outer); continue; }
+        case 2: { if (tag !== 18) break; const outer = r.enter(); m.error = kvrpcpb.KeyError.merge(m.error ?? new kvrpcpb.KeyError(), r); r.leave(outer); continue; }
+        case 3: { if (tag !== 26) break; if (m.changedKeys === EMPTY_LIST) m.changedKeys = []; (m.changedKeys as Uint8Array[]).push(r.bytes()); continue; }
+        case 4: { if (tag !== 32) break; m.hasMore = r.bool(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: CheckReadsResponseInit, w: Writer): void {
+    { const v = m.regionError; if (v !== undefined) { w.tag(10); const at = w.begin(); errorpb.Error.write(v, w); w.end(at); } }
+    { const v = m.error; if (v !== undefined) { w.tag(18); const at = w.begin(); kvrpcpb.KeyError.write(v, w); w.end(at); } }
+    { const v = m.changedKeys; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(26); w.bytes(v[i] as Uint8Array); } } }
+    { const v = m.hasMore; if (v !== undefined && v) { w.tag(32); w.bool(v); } }
+  }
+
+  static shapeOf(n: number): FieldShape {
+    switch (n) {
+      case 1: return errorpb.Error;
+      case 2: return kvrpcpb.KeyError;
+      case 3: return 'list';
+      default: return undefined;
+    }
+  }
+
+  static read(r: Reader): CheckReadsResponse {
+    return CheckReadsResponse.merge(new CheckReadsResponse(), r);
+  }
+
+  static decode(bytes: Uint8Array): CheckReadsResponse {
+    return CheckReadsResponse.merge(new CheckReadsResponse(), new Reader(bytes));
+  }
+
+  static encode(m: CheckReadsResponseInit): Uint8Array {
+    return encodeWith(CheckReadsResponse.write, m);
+  }
+}
+
 export interface FenceRangeRequestInit {
   readonly context?: kvrpcpb.ContextInit | undefined;
   readonly step?: metapb.RangeFenceStepInit | undefined;
@@ -1817,6 +1941,13 @@ export const Tessera = {
     serverStreaming: false,
     request: ScanRangeLocksRequest,
     response: kvrpcpb.ScanLockResponse,
+  },
+  CheckReads: {
+    path: '/tesserapb.Tessera/CheckReads',
+    clientStreaming: false,
+    serverStreaming: false,
+    request: CheckReadsRequest,
+    response: CheckReadsResponse,
   },
 } as const satisfies Service;
 

@@ -47,11 +47,32 @@ export class FenceGuard {
   }
 
   /** Returns why a transaction cannot prewrite these keys. It may have read them before a change, so it must begin again. */
-  rejectionOfWrite(place: Place, startTs: bigint, keys: readonly Uint8Array[]): kvrpcpb.KeyErrorInit | undefined {
-    for (const fence of fencesOf(place, keys.map(rangeOfKey))) {
-      if (this.#isLive(fence, place, startTs)) return { retryable: describeRunning(fence) };
+  rejectionOfWrite(
+    place: Place,
+    startTs: bigint,
+    keys: readonly Uint8Array[],
+    ownTs = 0n,
+  ): kvrpcpb.KeyErrorInit | undefined {
+    const isOwn = ({ ownerTs, command }: RangeFence): boolean =>
+      ownerTs === ownTs && command === RangeCommand.Transaction;
+    return this.#rejectionOfCommit(place, startTs, keys.map(rangeOfKey), isOwn);
+  }
+
+  /** Returns why a serializable transaction that has read these ranges at `readTs` cannot commit. */
+  rejectionOfCheck(place: Place, readTs: bigint, ranges: readonly KeyRange[]): kvrpcpb.KeyErrorInit | undefined {
+    return this.#rejectionOfCommit(place, readTs, ranges, ({ sealedTs }) => sealedTs === 0n);
+  }
+
+  #rejectionOfCommit(
+    place: Place,
+    ts: bigint,
+    ranges: readonly KeyRange[],
+    mayPass: (fence: RangeFence) => boolean,
+  ): kvrpcpb.KeyErrorInit | undefined {
+    for (const fence of fencesOf(place, ranges)) {
+      if (!mayPass(fence) && this.#isLive(fence, place, ts)) return { retryable: describeRunning(fence) };
       if (fence.unfinished !== RangeCommand.NoCommand) return { abort: describeUnfinished(fence) };
-      if (startTs < fence.writeFloorTs) return changedSince(startTs, fence);
+      if (ts < fence.writeFloorTs) return changedSince(ts, fence);
     }
     return undefined;
   }

@@ -25,7 +25,7 @@ import type { RegionError } from '../common/raft-kv.ts';
 import { flashbackInProgress } from '../common/region-errors.ts';
 
 const { Hold, Renew, Seal, Persist, Begin, Unpin, Abandon, Complete } = RangeFenceStep_Kind;
-const { NoCommand, Deletion, Flashback, Import } = RangeCommand;
+const { NoCommand, Deletion, Flashback, Import, Transaction } = RangeCommand;
 
 /** A region's metadata is rewritten by every step. Beyond this number, the floors of neighboring fences are combined. */
 const IDLE_FENCES_MAX = 256; // DRAWN: 2, 16
@@ -37,6 +37,7 @@ const NAMES: Readonly<Record<number, string>> = {
   [Flashback]: 'flashback',
   [Import]: 'import',
   [RangeCommand.Restore]: 'restore',
+  [Transaction]: 'transaction',
 };
 
 export function describeRunning({ command }: RangeFence): string {
@@ -115,6 +116,8 @@ function rejectionOf(
   term: number,
 ): RegionError | undefined {
   const { kind, ownerTs, command } = step;
+  if (command === Transaction && kind !== Hold && kind !== Abandon)
+    return refusal('a transaction can only hold a range');
   if (kind === Unpin || kind === Abandon || kind === Complete) return undefined;
   if (kind !== Hold) return lossOfFence(region, step);
   if (region.isInFlashback && !takesOverFlashback(step)) return flashbackInProgress(region.id, region.flashbackStartTs);
@@ -123,7 +126,8 @@ function rejectionOf(
       if (fence.leaseTs === 0n) return fenceLost();
     } else if (fence.ownerTs > ownerTs || fence.leaseTs >= ownerTs || fence.pinnedTerm === term) {
       return refusal(describeRunning(fence));
-    } else if (fence.unfinished !== NoCommand && command === Import) return refusal(describeUnfinished(fence));
+    } else if (fence.unfinished !== NoCommand && (command === Import || command === Transaction))
+      return refusal(describeUnfinished(fence));
   }
   const busy = region.rangeFences.filter((fence) => !isIdle(fence, ownerTs, term));
   return busy.length < BUSY_FENCES_MAX ? undefined : refusal(describeRunning(busy[0] as RangeFence));

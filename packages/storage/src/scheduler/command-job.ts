@@ -1,6 +1,6 @@
 /** The jobs for a whole command and for one step of a long command. */
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
-import type { RegionError } from '../common/raft-kv.ts';
+import type { RegionError, RegionSnapshot } from '../common/raft-kv.ts';
 import type { Reply, RequestWork } from '../common/reply.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import type { RegionErrorResponse } from '../read-pool/driver.ts';
@@ -43,9 +43,13 @@ export class CommandJob<Q extends TxnRequest, R extends object> extends TxnJob {
     return this.#reply.work;
   }
 
-  protected override act(reader: MvccReader, txn: MvccTxn): void {
+  protected override act(reader: MvccReader, txn: MvccTxn, current: RegionSnapshot | undefined): void {
     this.#start();
-    this.#response = this.#command.run(this.#request, reader, txn);
+    this.#response = this.#command.run(this.#request, reader, txn, current);
+  }
+
+  protected override get fenceOwnerTs(): bigint {
+    return this.#request.fenceOwnerTs ?? 0n;
   }
 
   protected override repeat(reader: MvccReader): boolean {

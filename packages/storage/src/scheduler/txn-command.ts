@@ -38,6 +38,8 @@ export type TxnCommandKind = (typeof TXN_COMMANDS)[number];
 /** The part of a request that every command has. */
 export interface TxnRequest {
   readonly context: kvrpcpb.Context | undefined;
+  /** Only a prewrite has it. */
+  readonly fenceOwnerTs?: bigint;
 }
 
 export function abort(text: string): KeyErrorInit {

@@ -101,8 +101,11 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     this.#borrows = borrows;
   }
 
-  /** Reads and collects the changes to write. May be run more than once. */
-  protected abstract act(reader: MvccReader, txn: MvccTxn): void;
+  /**
+   * Reads and collects the changes to write. May be run more than once. `current` is the reader's snapshot, unless the
+   * job has waited since it was taken.
+   */
+  protected abstract act(reader: MvccReader, txn: MvccTxn, current: RegionSnapshot | undefined): void;
   /**
    * Like {@link act}, for an action that can process its keys in steps. Returns undefined if no key needs processing.
    */
@@ -118,8 +121,13 @@ export abstract class TxnJob implements LatchJob, WriteListener {
 
   /** Called for a command that creates locks, if a range fence of the region may affect it. */
   protected rejectionByFence(region: RegionSnapshot): FenceRejection | undefined {
-    const error = this.scheduler.fences.rejectionOfWrite(region, this.#startTs, this.keys);
+    const error = this.scheduler.fences.rejectionOfWrite(region, this.#startTs, this.keys, this.fenceOwnerTs);
     return error && { error };
+  }
+
+  /** The owner of the fence that the command's own transaction holds, or 0. */
+  protected get fenceOwnerTs(): bigint {
+    return 0n;
   }
 
   /** Called when the action's changes have been written, or if there were none. */
@@ -226,21 +234,21 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       this.#attemptLater(region);
       return;
     }
-    this.#attemptNow(region);
+    this.#attemptNow(region, true);
   }
 
   /** All commands that have waited for a region get their snapshots at the same time. */
   #attemptLater(region: RegionSnapshot): void {
     region.retain();
     this.#stepsOf(() => {
-      this.#attemptNow(region);
+      this.#attemptNow(region, false);
       region.release();
     }).enqueue();
   }
 
-  #attemptNow(region: RegionSnapshot): void {
+  #attemptNow(region: RegionSnapshot, isCurrent: boolean): void {
     try {
-      this.#attempt(region, this.scheduler.sharedReaderOf(region));
+      this.#attempt(region, this.scheduler.sharedReaderOf(region), isCurrent);
     } catch (thrown) {
       this.scheduler.dropReader();
       if (thrown instanceof BlockMiss) void this.#attemptAgain(region, thrown);
@@ -283,7 +291,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       if (times !== undefined) times.blockReadMs = blockedMs;
       startCountingReads();
       using reader = this.scheduler.readerOf(region);
-      this.#attempt(region, reader);
+      this.#attempt(region, reader, false);
     };
     // Many commands may wait for the same block.
     const work = this.#isLong ? this.#stepsOf(operation).work : undefined;
@@ -297,7 +305,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
     }
   }
 
-  #attempt(region: RegionSnapshot, reader: MvccReader): void {
+  #attempt(region: RegionSnapshot, reader: MvccReader, isCurrent: boolean): void {
     const { scheduler } = this;
     const txn = this.#txn as MvccTxn;
     txn.clear();
@@ -306,7 +314,7 @@ export abstract class TxnJob implements LatchJob, WriteListener {
       return;
     }
     const startedMs = scheduler.options.clock.monotonicMs();
-    if (this.#rejection === undefined) this.act(reader, txn);
+    if (this.#rejection === undefined) this.act(reader, txn, isCurrent ? region : undefined);
     else if (this.repeat?.(reader) !== true) {
       this.#fail(this.#rejection);
       return;

@@ -2,7 +2,7 @@
  * Checks the user keys and ranges of transactional requests against their region, whose boundaries are encoded keys.
  */
 
-import { compareBytes, toHex } from '@tessera/base';
+import { compareBytes, type KeyRange, toHex } from '@tessera/base';
 import { compareEncoded, dataEndKey, dataKey, encodeBytes, keyAtBoundary, txnDataKey } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
@@ -27,7 +27,7 @@ export function checkKeysInRegion(keys: readonly Uint8Array[], region: metapb.Re
 }
 
 /** Returns the whole range of a region. */
-export function rangeOfRegion(region: metapb.Region): DataRange {
+export function rangeOfRegion(region: KeyRange): DataRange {
   return { lower: dataKey(region.startKey), upper: dataEndKey(region.endKey) };
 }
 

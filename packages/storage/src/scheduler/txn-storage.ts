@@ -7,7 +7,13 @@ import { describeError } from '@tessera/base';
 import { dataKey, earlierTs } from '@tessera/codec';
 import type { DataRange, KvEngine } from '@tessera/engine';
 import type { MemoryShare } from '@tessera/env';
-import type { FenceRangeRequest, FenceRangeResponseInit, ScanRangeLocksRequest } from '@tessera/proto/tesserapb';
+import type {
+  CheckReadsRequest,
+  CheckReadsResponseInit,
+  FenceRangeRequest,
+  FenceRangeResponseInit,
+  ScanRangeLocksRequest,
+} from '@tessera/proto/tesserapb';
 import type { StorageApi } from '../common/api-check.ts';
 import { GcThreshold } from '../common/gc-threshold.ts';
 import type { kvrpcpb, metapb } from '../common/messages.ts';
@@ -41,6 +47,7 @@ import {
 import { defaultPessimisticTxnConfig, type PessimisticTxnConfig } from './pessimistic-config.ts';
 import { PessimisticLockJob } from './pessimistic-lock-job.ts';
 import { type Ingest, ingestBeneathRecords } from './prepare-ingestion.ts';
+import { checkedPrewrite, checkReads } from './read-checks.ts';
 import { resolveRegion, rollBackPessimisticLocks } from './region-commands.ts';
 import { type RegionObserver, RegionTxns } from './region-txn.ts';
 import {
@@ -97,6 +104,7 @@ export class TxnStorage {
   /** The reads of a client in the same process. */
   readonly immediate: ImmediateReads;
   readonly #reads: TxnReads;
+  readonly #checkedPrewrite: typeof writes.kvPrewrite;
   readonly #scheduler: TxnScheduler;
 
   constructor(options: TxnStorageOptions) {
@@ -125,6 +133,7 @@ export class TxnStorage {
     });
     const scheduler = new TxnScheduler(this.#options, this.#regions, this.waits);
     this.#scheduler = scheduler;
+    this.#checkedPrewrite = checkedPrewrite(scheduler.fences);
     const dependencies = {
       env: { concurrency, maxTsSynced: false, isKnownCommitted },
       readerOf: scheduler.readerOf.bind(scheduler),
@@ -295,7 +304,11 @@ export class TxnStorage {
   }
 
   prewrite(request: kvrpcpb.PrewriteRequest, reply: Answer<kvrpcpb.PrewriteResponseInit>): void {
-    this.#write(writes.kvPrewrite, request, reply);
+    this.#write(request.readCheck === undefined ? writes.kvPrewrite : this.#checkedPrewrite, request, reply);
+  }
+
+  checkReads(request: CheckReadsRequest, reply: Answer<CheckReadsResponseInit>): void {
+    this.#reads.long(checkReads(this.#scheduler.fences), request, reply);
   }
 
   commit(request: kvrpcpb.CommitRequest, reply: Answer<kvrpcpb.CommitResponseInit>): void {

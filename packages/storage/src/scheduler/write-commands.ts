@@ -2,6 +2,7 @@
 import { laterTs, TS_MAX } from '@tessera/codec';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import type { kvrpcpb } from '../common/messages.ts';
+import type { RegionSnapshot } from '../common/raft-kv.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { checkSecondaryLocks, openCheckSecondaryLocks } from '../txn/check-secondary-locks.ts';
 import { checkTxnStatus, txnHeartBeat } from '../txn/check-txn-status.ts';
@@ -41,7 +42,8 @@ export interface WriteCommand<Request extends TxnRequest, Response extends objec
   readonly mayBeRejected: boolean;
   /** Whether the response may borrow from the snapshot, which must then be retained until the write completes. */
   readonly borrows: boolean;
-  run(request: Request, reader: MvccReader, txn: MvccTxn): Response;
+  /** `current` is the reader's snapshot, unless the region may have applied writes since it was taken. */
+  run(request: Request, reader: MvccReader, txn: MvccTxn, current?: RegionSnapshot): Response;
   /** The stepwise form of `run`, for requests with many keys. May return the response directly. */
   open?(request: Request, reader: MvccReader, txn: MvccTxn): KeySteps<Response> | Response;
   /** Returns false if this request must run in a single step. */

@@ -3,7 +3,7 @@
  * TTL.
  */
 import { assert, equalBytes } from '@tessera/base';
-import { type LockRecord, physicalMsOf, type SharedLocks, TS_MAX, txnDataKey } from '@tessera/codec';
+import { LOCK_DEFAULTS, type LockRecord, physicalMsOf, type SharedLocks, TS_MAX, txnDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import { lockInfo } from '../mvcc/lock-info.ts';
 import { fail, keyErrorOf, MvccFailure } from '../mvcc/mvcc-error.ts';
@@ -47,7 +47,26 @@ function statusOnKey(
   // A shared lock is irrelevant to a transaction that is not one of its holders.
   const lock = found?.kind === 'shared' ? undefined : found;
   if (lock?.startTs === request.lockTs) return statusOfLock(txn, reader, key, lock, request);
-  return statusWithoutLock(txn, reader, key, lock, missingAction(request), request.resolvingPessimisticLock);
+  return (
+    statusOfExpected(txn, reader, key, request) ??
+    statusWithoutLock(txn, reader, key, lock, missingAction(request), request.resolvingPessimisticLock)
+  );
+}
+
+/** A transaction whose primary lock is still in flight gets its commit timestamp later, so it is above the caller's. */
+function statusOfExpected(
+  txn: MvccTxn,
+  reader: MvccReader,
+  key: Uint8Array,
+  { lockTs: startTs, primaryKey: primary, currentTs, callerStartTs }: kvrpcpb.CheckTxnStatusRequest,
+): TxnStatus | undefined {
+  const { expectedLocks, limit } = txn.env.concurrency;
+  const ttlMs = expectedLocks.ttlMsOf(startTs, primary);
+  if (ttlMs === 0) return undefined;
+  const lock: LockRecord = { ...LOCK_DEFAULTS, kind: 'lock', primary, startTs, ttlMs };
+  if (isExpired(lock, currentTs) || reader.commitRecord(key, startTs).kind !== 'none') return undefined;
+  const isIssued = callerStartTs === TS_MAX || limit?.isPlausible(callerStartTs) !== false;
+  return { kind: 'uncommitted', lock, minCommitTsPushed: callerStartTs !== 0n && isIssued };
 }
 
 /** A primary key is always locked exclusively, so a shared lock means that the client has the wrong key. */
@@ -173,6 +192,7 @@ export function txnHeartBeat(
   const lock = reader.loadLock(key);
   if (lock?.kind === 'shared' && lock.has(startTs)) return { error: keyErrorOf(sharedPrimary(lock, primaryLock)) };
   if (lock === undefined || lock.kind === 'shared' || lock.startTs !== startTs) {
+    if (request.expectsLock) txn.env.concurrency.expectedLocks.announce(startTs, primaryLock, adviseLockTtl);
     return { error: keyErrorOf(fail({ kind: 'TxnNotFound', startTs, key: primaryLock })) };
   }
   const mayPush = !lock.useAsyncCommit && lock.generation > 0;

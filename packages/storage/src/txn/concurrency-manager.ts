@@ -16,6 +16,7 @@ import type { Context } from '@tessera/proto/kvrpcpb';
 import type { RegionError } from '../common/raft-kv.ts';
 import { keyIsLocked, type ReadView, readConflict } from '../mvcc/lock-info.ts';
 import type { MvccFailure } from '../mvcc/mvcc-error.ts';
+import { ExpectedLocks } from './expected-locks.ts';
 import type { MaxTsLimit } from './max-ts-limit.ts';
 import { ValueWrites } from './value-writes.ts';
 
@@ -33,6 +34,7 @@ export interface MemoryLock {
 
 export class ConcurrencyManager {
   readonly valueWrites = new ValueWrites();
+  readonly expectedLocks = new ExpectedLocks();
   #maxTs = 0n;
   readonly #locks = new TransientMap<string, MemoryLock>();
   /** The sorted keys, built by the second {@link oldestInRange} call after a change. */

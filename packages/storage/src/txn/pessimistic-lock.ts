@@ -6,6 +6,7 @@ import { txnDataKey } from '@tessera/codec';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import type { ReadMemory } from '../common/reply.ts';
 import { ResponseSize } from '../common/response-limit.ts';
+import { keyIsLocked } from '../mvcc/lock-info.ts';
 import { fail, keyErrorOf, MvccFailure } from '../mvcc/mvcc-error.ts';
 import type { MvccReader } from '../mvcc/mvcc-reader.ts';
 import { KeySteps, runSteps } from './key-steps.ts';
@@ -79,7 +80,10 @@ class PessimisticLocks extends KeySteps<PessimisticLockOutcome> {
     }
     const key = txnDataKey(userKey);
     const mustNotExist = assertion === kvrpcpb.Assertion.NotExist;
-    const result = lockKey(txn, reader, props, { key, userKey, mustNotExist, shared });
+    const result = this.#request.waitOnly
+      ? lockOfRival(reader, key, props.startTs)
+      : lockKey(txn, reader, props, { key, userKey, mustNotExist, shared });
+    if (result === undefined) return { kind: 'done', response: { hasMore: true } };
     if (!(result instanceof MvccFailure)) {
       this.#results.push(result);
       const error = result.value && this.#size.add(result.value.length);
@@ -92,7 +96,8 @@ class PessimisticLocks extends KeySteps<PessimisticLockOutcome> {
       txn.clear();
       const { lock } = result.error;
       // Report the holders of the shared lock before waiting, so that the client can resolve any that are dead.
-      if (!shared && lock.lockType === kvrpcpb.Op.SharedLock && closeSharedLock(txn, reader, key)) {
+      const isExclusive = !shared && !this.#request.waitOnly;
+      if (isExclusive && lock.lockType === kvrpcpb.Op.SharedLock && closeSharedLock(txn, reader, key)) {
         return { kind: 'done', response: { errors: [keyErrorOf(result)] } };
       }
       if (waitTimeout < 0) return { kind: 'done', response: failedLock(keyErrorOf(result), props) };
@@ -104,6 +109,13 @@ class PessimisticLocks extends KeySteps<PessimisticLockOutcome> {
   override end(): PessimisticLockOutcome {
     return { kind: 'done', response: responseOf(this.#results, this.#props) };
   }
+}
+
+function lockOfRival(reader: MvccReader, key: Uint8Array, startTs: bigint): MvccFailure | undefined {
+  const lock = reader.loadLock(key);
+  return lock === undefined || (lock.kind !== 'shared' && lock.startTs === startTs)
+    ? undefined
+    : keyIsLocked(lock, key);
 }
 
 /**

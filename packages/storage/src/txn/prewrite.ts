@@ -67,7 +67,7 @@ export function openPrewrite(
     pessimistic: isPessimistic,
     forUpdateTs: request.forUpdateTs,
     skipConstraintCheck,
-    lockTtlMs: request.lockTtl,
+    lockTtlMs: Math.max(request.lockTtl, txn.env.concurrency.expectedLocks.ttlMsOf(startTs, request.primaryLock)),
     txnSize: request.txnSize,
     minCommitTs: request.minCommitTs,
     maxCommitTs,

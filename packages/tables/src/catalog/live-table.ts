@@ -148,7 +148,8 @@ export class LiveTable {
 
   async #indexesAt(layout: Layout, snapshot: Snapshot, options: CallOptions): Promise<readonly Index[]> {
     const indexes = layout.publicIndexes;
-    const then = await readStored(snapshot, this.name, options, layout.id);
+    // A transaction depends on the definition through its commit limit, so a later change is no conflict.
+    const then = await readStored(snapshot.recordedBy(undefined), this.name, options, layout.id);
     if (then?.id !== layout.id) return [];
     return indexes.filter((index) => then.indexes.some(({ id, state }) => id === index.id && state === 'public'));
   }
@@ -176,7 +177,7 @@ export class LiveTable {
 
   /** Reads the rows that are committed in `snapshot` without an index, including those that have expired. */
   rowsAt(layout: Layout, snapshot: Snapshot, options: CallOptions): RowSource {
-    return new RowSource(this.#txn, layout, [], { snapshot, writes: [], options }, undefined);
+    return new RowSource(this.#txn, layout, [], { snapshot, options }, undefined);
   }
 
   /** A snapshot with every commit that has been acknowledged. */

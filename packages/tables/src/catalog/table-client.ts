@@ -17,8 +17,11 @@ export interface TableClient {
   watch(options: WatchOptions): Watch<Change>;
 }
 
+/** For single calls and batches of rows. They write or lock what they depend on, and must not lose to other rows of a range. */
+export const SNAPSHOT = { isolation: 'snapshot' } as const;
+
 /**
  * The options of the pessimistic transactions that tables run on their own. The locks of a killed process must expire
  * well within the timeout of the application's calls, which wait for them.
  */
-export const LOCKING = { pessimistic: true, lockTtlMs: 5000 } as const;
+export const LOCKING = { ...SNAPSHOT, pessimistic: true, lockTtlMs: 5000 } as const;

@@ -5,7 +5,7 @@ import { rangeOfPrefix } from '../definition/table-keys.ts';
 import { RowSource } from '../read/row-source.ts';
 import type { IdGenerator } from './generated.ts';
 import type { LiveTable } from './live-table.ts';
-import type { TableClient } from './table-client.ts';
+import { SNAPSHOT, type TableClient } from './table-client.ts';
 
 export interface TableContext {
   readonly client: TableClient;
@@ -14,7 +14,6 @@ export interface TableContext {
   readonly ids: IdGenerator;
 }
 
-const NO_WRITES: ReadView['writes'] = [];
 const TRANSACTION_TIMES = new WeakMap<Transaction, number>();
 
 /** The time as of which rows expire in a transaction. It is fixed, so that the transaction's reads are repeatable. */
@@ -41,7 +40,6 @@ export async function openSource(
   if (txn === undefined) {
     view = {
       snapshot: sibling?.snapshot ?? (await context.client.snapshot(undefined, options)),
-      writes: NO_WRITES,
       options,
     };
   } else {
@@ -65,6 +63,6 @@ export function runWrite<T>(
   hint?: (txn: Transaction) => PrefetchHint,
 ): Promise<T> {
   return txn === undefined
-    ? context.client.transaction(write, { ...options, call })
+    ? context.client.transaction(write, { ...options, ...SNAPSHOT, call })
     : txn.enqueue(() => write(txn), hint?.(txn));
 }

@@ -88,7 +88,7 @@ export async function visitBatch<Tx>(
     if (skips[count++] !== undefined) continue;
     try {
       await walk.visit(tx, pair);
-      const { writes } = txn.readView({ start: next, end });
+      const writes = txn.writesIn({ start: next, end });
       const found = writes.length === 0 ? [] : await areVisited(writes);
       const ahead = writes.find((_, i) => found[i] === undefined);
       if (ahead !== undefined) {
@@ -106,7 +106,7 @@ export async function visitBatch<Tx>(
   await txn.lockKeys(visited);
   if (markers !== undefined) {
     // What the callback itself creates is already up to date.
-    const keys = [...visited, ...txn.readView(walk.range).writes.map(({ key }) => key)];
+    const keys = [...visited, ...txn.writesIn(walk.range).map(({ key }) => key)];
     await txn.batchPut(keys.map((key) => [markerOf(markers, key), MARKER] as const));
   }
   const start =

@@ -22,7 +22,7 @@ import {
 } from '../catalog/catalog.ts';
 import { IdGenerator } from '../catalog/generated.ts';
 import { awaitLeases, LiveTable } from '../catalog/live-table.ts';
-import { LOCKING, type TableClient } from '../catalog/table-client.ts';
+import { LOCKING, SNAPSHOT, type TableClient } from '../catalog/table-client.ts';
 import { checkNotRewriting, withoutColumn } from '../definition/alter-table.ts';
 import { findNamed, type StoredIndex, type StoredRewrite, type StoredTable } from '../definition/stored-table.ts';
 import { DuplicateRowError, MigrationError } from '../definition/table-errors.ts';
@@ -516,7 +516,7 @@ export class MigrationRun<Tx> {
     options: RunOptions = { maxAttempts: ATTEMPTS },
   ): Promise<void> {
     return this.#advanceWith(
-      (work) => this.#context.client.transaction((txn) => work(txn, undefined), options),
+      (work) => this.#context.client.transaction((txn) => work(txn, undefined), { ...SNAPSHOT, ...options }),
       effect,
     );
   }

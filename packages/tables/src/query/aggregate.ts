@@ -23,6 +23,7 @@ import type { Term } from '../definition/condition.ts';
 import type { ColumnName, Columns, ValueOf } from '../definition/definition.ts';
 import type { Layout, Values } from '../definition/layout.ts';
 import { constantOne, TablePlan, typeOf } from '../read/plan.ts';
+import { readRepeatably } from '../read/repeatable.ts';
 import type { RowSource } from '../read/row-source.ts';
 import { readPartials } from '../read/table-read.ts';
 
@@ -164,7 +165,9 @@ export async function aggregate(
   const aggFunc = folds.map(({ expression }) => expression);
   plan.add({ tp: ExecType.TypeAggregation, aggregation: { groupBy, aggFunc } });
   const types = [...folds.flatMap((fold) => fold.types), ...columns.map(({ type }) => type)];
-  const found = await mergeGroups(source, readPartials(source, terms, plan, types), types, folds, columns);
+  const found = await readRepeatably(source, (one) =>
+    mergeGroups(one, readPartials(one, terms, plan, types), types, folds, columns),
+  );
   if (columns.length === 0 && found.size === 0) found.set('', '');
   const { work } = source;
   const names = Object.keys(aggregates);

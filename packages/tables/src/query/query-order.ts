@@ -4,9 +4,11 @@
  * it first finds its rows. A query that does not restrict the primary key at all names no keys: lookups and updates by an
  * index would otherwise wait for every write of their table.
  */
+
 import { type KeySpan, reportUnexpected, TesseraError } from '@tessera/base';
 import type { CallOptions, Latch, Payload, Predicate, Transaction, WaitObserver } from '@tessera/client-core';
 import { ClientError } from '@tessera/client-core/errors';
+import { SNAPSHOT } from '../catalog/table-client.ts';
 import { openSource, type TableContext } from '../catalog/table-context.ts';
 import { isSimple, matches, type Term, termsOf } from '../definition/condition.ts';
 import { type Assignments, Increment, type Layout, type Values } from '../definition/layout.ts';
@@ -121,7 +123,7 @@ async function findRows(
     return rows.length > FOUND_ROWS_MAX ? undefined : rows.map((row) => layout.rowKey(layout.handleOf(row)));
   };
   try {
-    return await context.client.transaction(find, { ...options, call });
+    return await context.client.transaction(find, { ...options, ...SNAPSHOT, call });
   } catch (error) {
     // The query encounters the error again when it runs.
     reportUnexpected(context.txn.env.log, error, TesseraError);

@@ -88,7 +88,7 @@ export class IndexScan {
       for (const entry of stored) this.#found.push(foundOf(entry));
       return;
     }
-    const written = this.#source.writesIn(range).filter((write): write is KvPair => write.value !== undefined);
+    const written = [...this.#source.writesIn(range)].filter((write): write is KvPair => write.value !== undefined);
     const sign = this.#path.reverse ? -1 : 1;
     const merged = [...stored, ...written].map(foundOf);
     merged.sort((a, b) => sign * (compareBytes(a.key, b.key) || compareBytes(a.rowKey, b.rowKey)));

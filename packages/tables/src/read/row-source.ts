@@ -6,8 +6,17 @@
  * result are neither skipped nor returned twice.
  */
 
-import { compareBytes, equalBytes, partitionPoint } from '@tessera/base';
-import type { KvPair, PendingWrite, ReadView, Snapshot, StoreRange, TxnContext } from '@tessera/client-core';
+import { compareBytes, equalBytes } from '@tessera/base';
+import type {
+  CallOptions,
+  KvPair,
+  PendingWrite,
+  ReadView,
+  RepeatableQuery,
+  Snapshot,
+  StoreRange,
+  TxnContext,
+} from '@tessera/client-core';
 import { gatherPlan, PAGE_BYTES, walkPlan } from '@tessera/client-core';
 import { type Term, unexpiredTerm } from '../definition/condition.ts';
 import type { Index } from '../definition/index-entry.ts';
@@ -64,7 +73,29 @@ export class RowSource {
 
   /** Whether the transaction has written to the table. */
   get hasWrites(): boolean {
-    return this.#view.writes.length > 0;
+    return this.#view.writes !== undefined;
+  }
+
+  /** Whether the source belongs to a serializable transaction, whose commit may repeat a query (`repeatable.ts`). */
+  get isSerializable(): boolean {
+    return this.#view.reads !== undefined;
+  }
+
+  /** Returns the source through which `query` reads, so that it is repeated only if its own data changes. */
+  recording(query: RepeatableQuery): RowSource {
+    const { snapshot, reads, options } = this.#view;
+    return this.at(reads === undefined ? snapshot : snapshot.recordedBy(reads.of(query)), options);
+  }
+
+  /** Counts memory that a query keeps until the commit. */
+  reserve(bytes: number): void {
+    this.#view.reads?.reserve(bytes);
+  }
+
+  /** Returns a source with the same writes over another snapshot. It records no queries. */
+  at(snapshot: Snapshot, options: CallOptions): RowSource {
+    const view = { snapshot, writes: this.#view.writes, options };
+    return new RowSource(this.#context, this.layout, this.indexes, view, this.#nowMs);
   }
 
   /** The terms, plus one that excludes expired rows if the table has a TTL. */
@@ -75,7 +106,7 @@ export class RowSource {
 
   /** Yields encoded `tipb.SelectResponse` messages. */
   run(plan: SourcePlan): AsyncIterable<Uint8Array> {
-    return this.#view.writes.length === 0 ? this.#runInStores(plan) : this.#runLocally(plan);
+    return this.hasWrites ? this.#runLocally(plan) : this.#runInStores(plan);
   }
 
   /** Reads keys from the snapshot, without the transaction's writes. */
@@ -100,11 +131,11 @@ export class RowSource {
   /** Reads keys from the snapshot and the transaction's writes. */
   get(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     const { writes } = this.#view;
-    if (writes.length === 0) return this.getStored(keys);
+    if (writes === undefined) return this.getStored(keys);
     return this.getStored(keys).then((stored) =>
       keys.map((key, i) => {
-        const write = writes[this.#position(key)];
-        return write !== undefined && equalBytes(write.key, key) ? write.value : stored[i];
+        const write = writes.get(key);
+        return write === undefined ? stored[i] : write.value;
       }),
     );
   }
@@ -142,27 +173,21 @@ export class RowSource {
   async *#scan(range: StoreRange, reverse: boolean): AsyncGenerator<KvPair> {
     const { snapshot, options } = this.#view;
     const sign = reverse ? -1 : 1;
-    // A stack whose top is the next write in the order of the scan.
-    const writes = reverse ? this.writesIn(range) : this.writesIn(range).reverse();
+    const writes = this.writesIn(range, reverse);
+    let write = writes.next().value;
     for await (const pair of snapshot.scan({ ...options, ...range, reverse, pageSize: PAGE_ROWS })) {
       let isReplaced = false;
-      while (writes.length > 0 && sign * compareBytes((writes.at(-1) as PendingWrite).key, pair.key) <= 0) {
-        const { key, value } = writes.pop() as PendingWrite;
-        isReplaced = equalBytes(key, pair.key);
-        if (value !== undefined) yield { key, value };
+      for (; write !== undefined && sign * compareBytes(write.key, pair.key) <= 0; write = writes.next().value) {
+        isReplaced = equalBytes(write.key, pair.key);
+        if (write.value !== undefined) yield write as KvPair;
       }
       if (!isReplaced) yield pair;
     }
-    for (const { key, value } of writes.reverse()) if (value !== undefined) yield { key, value };
+    for (; write !== undefined; write = writes.next().value) if (write.value !== undefined) yield write as KvPair;
   }
 
-  writesIn({ start, end }: StoreRange): PendingWrite[] {
-    return this.#view.writes.slice(this.#position(start), this.#position(end));
-  }
-
-  /** The position of the first write whose key is at least `key`. */
-  #position(key: Uint8Array): number {
-    const { writes } = this.#view;
-    return partitionPoint(writes.length, (i) => compareBytes((writes[i] as PendingWrite).key, key) < 0);
+  /** Yields the transaction's writes in key order, or in reverse. */
+  *writesIn(range: StoreRange, reverse = false): Generator<PendingWrite, undefined> {
+    yield* this.#view.writes?.within(range, reverse) ?? [];
   }
 }

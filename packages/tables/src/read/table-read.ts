@@ -19,6 +19,7 @@ import { afterTerm } from './cursor.ts';
 import { IndexScan } from './index-scan.ts';
 import { bytesOfRow, STEP_ROWS } from './long-query.ts';
 import { TablePlan } from './plan.ts';
+import { RepeatableReader, type RowReader } from './repeatable.ts';
 import type { RowSource, SourcePlan } from './row-source.ts';
 
 const { ExecType } = tipb;
@@ -40,18 +41,18 @@ export interface RowQuery {
   readonly sizer?: BatchSizer;
 }
 
-/** Returns rows in batches, which may be empty. Call `close` if the last batch is not reached. */
-export interface RowReader {
-  readonly isDone: boolean;
-  next(): Promise<Values[]>;
-  close(): Promise<void> | undefined;
-}
-
 export function accessOf({ layout, indexes }: RowSource, { terms, ordering, limit, after }: RowQuery): Access {
   return chooseAccess(layout, indexes, { terms, ordering, isLimited: limit !== Number.POSITIVE_INFINITY, after });
 }
 
 export function openReader(source: RowSource, query: RowQuery): RowReader {
+  if (!source.isSerializable) return readerOf(source, query);
+  const { columns, ordering } = query;
+  const seen = columns === undefined ? source.layout.columns : [...columns, ...ordering.map(({ column }) => column)];
+  return new RepeatableReader(source, seen, (one) => readerOf(one, query));
+}
+
+function readerOf(source: RowSource, query: RowQuery): RowReader {
   const { path, groups } = accessOf(source, query);
   const { terms, ordering, after, limit } = query;
   const filter = source.withUnexpired(after === undefined ? terms : [...terms, afterTerm(ordering, after)]);

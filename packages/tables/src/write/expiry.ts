@@ -7,6 +7,7 @@ import type { CallOptions } from '@tessera/client-core';
 import { RequestRejectedError } from '@tessera/client-core/errors';
 import { physicalMsOf } from '@tessera/codec';
 import type { Time } from '@tessera/datum';
+import { SNAPSHOT } from '../catalog/table-client.ts';
 import type { TableContext } from '../catalog/table-context.ts';
 import type { Term } from '../definition/condition.ts';
 import { dateOfTime } from '../definition/dates.ts';
@@ -36,7 +37,7 @@ export async function deleteExpired(
   // A test that sets a fake date in the future must not lose the rows of its directory to the background sweep.
   const nowMs = Math.min(txn.core.clock.calendarMs(snapshot.ts), isRequested ? Infinity : physicalMsOf(snapshot.ts));
   const indexes = await live.completeIndexes(layout, snapshot, options);
-  const source = new RowSource(txn, layout, indexes, { snapshot, writes: [], options }, undefined);
+  const source = new RowSource(txn, layout, indexes, { snapshot, options }, undefined);
   const isExpired: Term = {
     kind: 'test',
     column: layout.ttl.column,
@@ -60,7 +61,10 @@ export async function deleteExpired(
       for (const row of await reader.next()) handles.push(layout.handleOf(row));
       while (handles.length >= (reader.isDone ? 1 : commitRows())) {
         const batch = handles.splice(0, commitRows());
-        deleted += await client.transaction((own) => deleteIfExpired(own, live, batch, nowMs, sizer), options);
+        deleted += await client.transaction((own) => deleteIfExpired(own, live, batch, nowMs, sizer), {
+          ...options,
+          ...SNAPSHOT,
+        });
       }
     }
   } finally {
@@ -77,7 +81,7 @@ async function untilExpiryMs({ client, live, txn }: TableContext): Promise<numbe
   const snapshot = await client.snapshot();
   using _ = snapshot.hold();
   const indexes = await live.completeIndexes(layout, snapshot, {});
-  const source = new RowSource(txn, layout, indexes, { snapshot, writes: [], options: {} }, undefined);
+  const source = new RowSource(txn, layout, indexes, { snapshot, options: {} }, undefined);
   const expires: Term = { kind: 'test', column, operator: '<=', values: [layout.expiryCutoff(Infinity)] };
   const ordering = [{ column, isDescending: false }];
   const [first] = await readAll(openReader(source, { terms: [expires], ordering, limit: 1, columns: [column] }));

@@ -1,9 +1,11 @@
 /** Inserts and upserts, including the values that they generate. */
+
 import { concatBytes, fromLatin1 } from '@tessera/base';
 import type { CallOptions, Latch, PrefetchHint, ReadKeys, Transaction } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 import { AlreadyExistsError } from '@tessera/client-core/txn-errors';
+import { SNAPSHOT } from '../catalog/table-client.ts';
 import { runWrite, type TableContext, timeOf } from '../catalog/table-context.ts';
 import type { Column } from '../definition/column.ts';
 import type { Index } from '../definition/index-entry.ts';
@@ -79,7 +81,11 @@ export class NewRows {
     if (this.#numbered.size > 0) (this.#numbering = this.#number(options)).catch(() => {});
     if (txn === undefined && this.#mustBeNew) {
       try {
-        return await context.client.transaction((own) => this.#writeUnread(own, options), { ...options, call });
+        return await context.client.transaction((own) => this.#writeUnread(own, options), {
+          ...options,
+          ...SNAPSHOT,
+          call,
+        });
       } catch (error) {
         // The key may belong to an expired row or have a generated id. Otherwise the second attempt names the
         // duplicate.

@@ -41,7 +41,8 @@ export async function findCandidates(
   rows: readonly Values[],
   options: CallOptions,
 ): Promise<Uint8Array[]> {
-  const view = txn.readView(rangeOfPrefix(layout.rowPrefix));
+  const range = rangeOfPrefix(layout.rowPrefix);
+  const [view, writes] = [txn.readView(range), txn.writesIn(range)];
   const limits = { ...view.options, ...options };
   const snapshot = txn.isPessimistic ? await live.latestSnapshot(options) : view.snapshot;
   const terms = index.columns.map(
@@ -49,7 +50,7 @@ export async function findCandidates(
   );
   const query = { terms, ordering: [], limit: Number.POSITIVE_INFINITY, columns: layout.primary };
   const found = await readAll(openReader(live.rowsAt(layout, snapshot, limits), query));
-  return [...found.map((row) => layout.rowKey(layout.handleOf(row))), ...view.writes.map(({ key }) => key)];
+  return [...found.map((row) => layout.rowKey(layout.handleOf(row))), ...writes.map(({ key }) => key)];
 }
 
 /** Returns the handles of the unexpired rows that have the values of `rows`, by {@link uniqueKeyOf}. */

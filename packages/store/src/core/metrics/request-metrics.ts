@@ -54,6 +54,7 @@ export const REQUEST_TYPES = [
   'kv_flashback_to_version',
   'fence_range',
   'scan_range_locks',
+  'check_reads',
   'kv_flush',
   'kv_buffer_batch_get',
   'mvcc_get_by_key',

@@ -122,6 +122,7 @@ const QUERIES: Partial<Record<RequestType, QueryKind>> = {
   kv_scan: 'scan',
   kv_scan_lock: 'scan',
   scan_range_locks: 'scan',
+  check_reads: 'scan',
   kv_prewrite: 'prewrite',
   kv_flush: 'prewrite',
   kv_pessimistic_lock: 'acquirePessimisticLock',

@@ -63,6 +63,9 @@ const fenceRange = command('fence_range', Tessera.FenceRange, ({ txn }, request,
 const scanRangeLocks = command('scan_range_locks', Tessera.ScanRangeLocks, ({ txn }, request, reply) =>
   txn.scanRangeLocks(request, reply),
 );
+const checkReads = command('check_reads', Tessera.CheckReads, ({ txn }, request, reply) =>
+  txn.checkReads(request, reply),
+);
 
 const coprocessor = command('coprocessor', Tikv.Coprocessor, ({ txn, coprocessor: plans }, request, reply) =>
   plans.run(txn, request, reply),
@@ -93,6 +96,7 @@ export const TXN_COMMANDS: readonly Command[] = [
   flashback,
   fenceRange,
   scanRangeLocks,
+  checkReads,
   coprocessor,
 ];
 

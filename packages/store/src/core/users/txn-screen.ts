@@ -57,7 +57,11 @@ export class TxnScreen implements Screen {
     this.#timed(Tikv.KvScan, ({ version }) => version);
     this.#timed(Tikv.Coprocessor, ({ startTs }) => startTs);
     this.#timed(Tikv.CoprocessorStream, ({ startTs }) => startTs);
-    this.#timed(Tikv.KvPrewrite, ({ mutations, startVersion }) => (mutations.some(reads) ? startVersion : 0n));
+    this.#timed(Tikv.KvPrewrite, ({ mutations, startVersion, forUpdateTs, readCheck }) => {
+      if (readCheck !== undefined) return [startVersion, forUpdateTs, readCheck.commitTs - 1n].reduce(laterTs);
+      return mutations.some(reads) ? startVersion : 0n;
+    });
+    this.#timed(Tessera.CheckReads, ({ check }) => check?.commitTs ?? 0n);
     this.#timed(Tikv.KvFlush, ({ mutations, startTs }) => (mutations.some(reads) ? startTs : 0n));
     this.#timed(Tikv.KvPessimisticLock, ({ mutations, returnValues, checkExistence, forUpdateTs }) =>
       returnValues || checkExistence || mutations.some(reads) ? forUpdateTs : 0n,
