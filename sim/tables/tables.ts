@@ -213,9 +213,9 @@ export class Tables extends TxnLoad {
     this.#txns.push(record);
     const select = (where: PlainRow): Select => ({ kind: 'select', where, order: [], limit: undefined });
     const calls = [...this.#schema.kinds].flatMap(([name, { values }]) => [
-      select({ [name]: op.in(values) }),
-      select({ [name]: op.gte(values[0]) }),
-      select({ [name]: op.lte(values.at(-1)) }),
+      select({ [name]: { in: values } }),
+      select({ [name]: { '>=': values[0] } }),
+      select({ [name]: { '<=': values.at(-1) } }),
     ]);
     await run(table.within(txn), record, [select({}), ...calls]);
     if (record.steps.some(({ outcome }) => outcome?.kind === 'failed')) throw new TxnAborted('a final read failed');
