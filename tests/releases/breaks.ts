@@ -163,6 +163,23 @@ export const BREAKS: readonly Break[] = [
     findings: [],
   },
   {
+    change: '`upsert` with `onConflict` keeps the columns that the new row omits.',
+    upgrade: "Pass `omitted: 'reset'` to reset them, or assign null.",
+    findings: [],
+  },
+  {
+    change:
+      'Values that were changed silently are rejected: in a `json` column an instance without `toJSON`, a Buffer, a function or an invalid Date; a symbol key in a value; an unpaired surrogate in a raw key or value.',
+    upgrade: 'Convert the value first, for example with `{ ...instance }` or `toWellFormed()`.',
+    findings: [],
+  },
+  {
+    change:
+      'A value or row above 6 MiB fails with `InvalidArgumentError`. Tables have fixed limits on keys, columns, indexes and nesting.',
+    upgrade: 'Catch that class instead of `TxnTooLargeError`, and see the limits of values in the reference.',
+    findings: [],
+  },
+  {
     change: 'Tessera needs Node.js 26.15.',
     upgrade: 'Upgrade Node.js first, also on the servers.',
     findings: [],

@@ -4,7 +4,7 @@
  * a cluster or of an embedded database.
  */
 
-import { isBytes, isDate, prefixEnd, utf8 } from '@tessera/base';
+import { epochMsOf, isBytes, prefixEnd, type TemporalInstant, utf8 } from '@tessera/base';
 import { type Client, ClosedError, InvalidArgumentError } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import {
@@ -228,7 +228,7 @@ export async function restore(
  */
 export async function flashback(
   db: DatabaseHandle,
-  to: bigint | Date,
+  to: bigint | Date | TemporalInstant,
   options: FlashbackOptions = {},
 ): Promise<FlashbackResult> {
   // A misspelled `prefix` would revert the whole database.
@@ -277,9 +277,10 @@ async function placeOf(storageUrl: string, { key, sendCredentials = true }: Stor
   throw new InvalidArgumentError(`a storage URL must be a string (a directory or s3://...), got ${typeof storageUrl}`);
 }
 
-function timestampOf(to: bigint | Date): bigint {
-  const ms = isDate(to) ? to.getTime() : typeof to === 'bigint' ? physicalMsOf(to) : Number.NaN;
-  if (Number.isNaN(ms)) throw new InvalidArgumentError(`${to} is neither a timestamp (a bigint) nor a valid Date`);
+function timestampOf(to: bigint | Date | TemporalInstant): bigint {
+  const ms = typeof to === 'bigint' ? physicalMsOf(to) : epochMsOf(to);
+  if (Number.isNaN(ms))
+    throw new InvalidArgumentError(`${show(to)} is neither a timestamp (a bigint) nor a valid Date`);
   if (ms < FIRST_MS) {
     throw new InvalidArgumentError(
       `${to} means ${new Date(ms).toISOString()}: pass a timestamp of the cluster or a Date`,

@@ -1,5 +1,6 @@
 /** The TypeScript client of Tessera and TiKV. */
 
+export type { TemporalInstant, TemporalPlainDate } from '@tessera/base';
 export type {
   AtomicBatch,
   AtomicResult,
@@ -94,6 +95,7 @@ export {
   type Filter,
   type Generator as ColumnGenerator,
   type Indexes,
+  type InputOf,
   type JsonColumn,
   type JsonValue,
   jsonColumn,

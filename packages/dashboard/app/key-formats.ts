@@ -135,6 +135,8 @@ const EXPIRES = 0x10;
 const VALUE_TAGS = new Map<string, (body: never) => string>([
   ['$bigint', (body: string) => `${body}n`],
   ['$date', (body: string) => dateText(Number(body))],
+  ['$instant', (body: string) => `Instant(${body})`],
+  ['$plainDate', (body: string) => `PlainDate(${body})`],
   ['$bytes', (body: string) => `0x${hexOf(Array.from(atob(body), (character) => character.charCodeAt(0)))}`],
   ['$number', (body: string) => body],
   ['$undefined', () => 'undefined'],

@@ -6,14 +6,16 @@
  */
 
 import { types } from 'node:util';
-import { fromHex, toHex, viewOf } from '@tessera/base';
+import { dateOfInstant, fromHex, isInstant, type TemporalInstant, TOO_PRECISE, toHex, viewOf } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 
 /** One part of a key. Parts of different types sort in this order: bytes, string, number, bigint, boolean, Date. */
 export type KeyPart = Uint8Array | string | number | bigint | boolean | Date;
+/** A part of a key that a call takes. A `Temporal.Instant` is the same part as the `Date` with its time. */
+export type KeyPartInput = KeyPart | TemporalInstant;
 /** A tuple of parts, such as `['users', 42]`. A single part stands for the tuple that contains only that part. */
-export type Key = KeyPart | readonly KeyPart[];
+export type Key = KeyPartInput | readonly KeyPartInput[];
 
 const BYTES = 0x01;
 const STRING = 0x02;
@@ -24,22 +26,34 @@ const FALSE = 0x06;
 const TRUE = 0x07;
 const DATE = 0x08;
 const BIGINT_BYTES_MAX = 255;
+const BIGINT_END = 1n << BigInt(8 * BIGINT_BYTES_MAX);
+/** A store allows keys of 8 KiB by default, which leaves space for the namespace and the expiry index. */
+const KEY_BYTES_MAX = 4096;
+const TOO_LONG = `makes the key too long: the limit is ${KEY_BYTES_MAX} bytes; use a hash of the long part`;
 /** Up to this length, an ASCII string is decoded faster without a buffer. */
 const SHORT_BYTES = 64;
 
 const float = new Uint8Array(8);
 const floatView = viewOf(float);
 
+/** Returns the parts of a key, with Dates in place of instants. They are validated when they are encoded. */
 export function partsOf(key: Key): readonly KeyPart[] {
-  return Array.isArray(key) ? key : [key as KeyPart];
+  const parts: readonly KeyPartInput[] = Array.isArray(key) ? key : [key as KeyPartInput];
+  if (parts.length > KEY_BYTES_MAX)
+    throw new InvalidArgumentError(`invalid key of ${parts.length} parts: the limit is ${KEY_BYTES_MAX} bytes`);
+  if (!parts.some(isInstant)) return parts as readonly KeyPart[];
+  return parts.map((part) => ((isInstant(part) && dateOfInstant(part)) || part) as KeyPart);
 }
 
-/** Returns `prefix` followed by the encoded parts. */
+/** Returns `prefix` followed by the encoded parts. A key that is too long is rejected before it is encoded. */
 export function encodeKey(prefix: Uint8Array, parts: readonly KeyPart[]): Uint8Array {
   const out: number[] = [];
   for (const part of parts) {
-    const problem = appendPart(out, part);
-    if (problem !== undefined) throw new InvalidArgumentError(`invalid key ${show(parts)}: ${show(part)} ${problem}`);
+    const problem = appendPart(out, part) ?? (out.length > KEY_BYTES_MAX ? TOO_LONG : undefined);
+    if (problem === undefined) continue;
+    // Printing the digits of a huge bigint takes seconds.
+    const key = typeof part === 'bigint' && BigInt.asIntN(2 ** 16, part) !== part ? '' : ` ${show(parts)}`;
+    throw new InvalidArgumentError(`invalid key${key}: ${show(part)} ${problem}`);
   }
   const key = new Uint8Array(prefix.length + out.length);
   key.set(prefix);
@@ -50,6 +64,7 @@ export function encodeKey(prefix: Uint8Array, parts: readonly KeyPart[]): Uint8A
 /** Returns the reason if `part` cannot be encoded. */
 function appendPart(out: number[], part: KeyPart): string | undefined {
   if (typeof part === 'string') {
+    if (part.length > KEY_BYTES_MAX) return TOO_LONG;
     // UTF-8 would map different unpaired surrogates to the same bytes.
     if (!part.isWellFormed()) return 'contains an unpaired surrogate; use toWellFormed() or bytes';
     appendString(out, part);
@@ -57,20 +72,23 @@ function appendPart(out: number[], part: KeyPart): string | undefined {
     if (Number.isNaN(part)) return 'has no order; check the computation of this number';
     appendFloat(out, NUMBER, part);
   } else if (typeof part === 'bigint') {
+    if (part >= BIGINT_END || part <= -BIGINT_END) return `is longer than ${BIGINT_BYTES_MAX} bytes`;
     const hex = (part < 0n ? -part : part).toString(16);
     const magnitude = fromHex(hex.length % 2 === 0 ? hex : `0${hex}`) as Uint8Array;
-    if (magnitude.length > BIGINT_BYTES_MAX) return `is longer than ${BIGINT_BYTES_MAX} bytes`;
     const mask = part < 0n ? 0xff : 0;
     out.push(part < 0n ? NEGATIVE_BIGINT : BIGINT, magnitude.length ^ mask);
     for (const byte of magnitude) out.push(byte ^ mask);
   } else if (typeof part === 'boolean') {
     out.push(part ? TRUE : FALSE);
   } else if (types.isUint8Array(part)) {
+    if (part.length > KEY_BYTES_MAX) return TOO_LONG;
     appendEscaped(out, BYTES, part);
   } else if (types.isDate(part) && !Number.isNaN(part.getTime())) {
     appendFloat(out, DATE, part.getTime());
+  } else if (isInstant(part)) {
+    return TOO_PRECISE;
   } else {
-    return 'is not a string, number, bigint, boolean, valid Date or Uint8Array';
+    return 'is not a string, number, bigint, boolean, valid Date, Temporal.Instant or Uint8Array';
   }
   return undefined;
 }
@@ -154,7 +172,8 @@ export function cursorOf(parts: readonly KeyPart[]): string {
 
 /** A cursor holds only the parts after the prefix, so a forged one cannot leave the listed range. */
 export function parseCursor(cursor: string): KeyPart[] {
-  const bytes = Buffer.from(String(cursor), 'base64url');
+  const isShort = typeof cursor === 'string' && cursor.length <= 2 * KEY_BYTES_MAX;
+  const bytes = Buffer.from(isShort ? cursor : '', 'base64url');
   const parts = bytes.toString('base64url') === cursor ? decodeKey(bytes, 0) : undefined;
   if (parts !== undefined) return parts;
   throw new InvalidArgumentError(`list: invalid cursor ${show(cursor)}; pass the cursor of the previous page`);

@@ -8,16 +8,12 @@
 
 import { concatBytes, equalBytes, type KeySpan, successor } from '@tessera/base';
 import type { Snapshot } from '@tessera/client';
-import { InvalidArgumentError } from '@tessera/client-core/errors';
-import { show } from '@tessera/client-core/option-check';
 import { KV_PREFIX } from '@tessera/codec';
-import { decodeKey, encodeKey, type KeyPart } from './key-codec.ts';
+import { decodeKey, encodeKey, type KeyPart, type KeyPartInput, partsOf } from './key-codec.ts';
 import { UnreadableEntryError } from './unreadable-entry.ts';
 import { withExpiry } from './value-codec.ts';
 
 const NO_VALUE = Uint8Array.of(0);
-/** A store allows keys of 8 KiB by default, which leaves space for the namespace and the expiry index. */
-const KEY_BYTES_MAX = 4096;
 /** One scan finds several names that have few keys, and wastes little on a name that has many. */
 const NAME_PAGE_KEYS = 32; // DRAWN: 2
 
@@ -62,17 +58,12 @@ export class Section {
     this.#prefix = concatBytes(namespace, Uint8Array.of(letter.charCodeAt(0)));
   }
 
-  key(parts: readonly KeyPart[]): Uint8Array {
-    const key = encodeKey(this.#prefix, parts);
-    const sizeBytes = key.length - this.#prefix.length;
-    if (sizeBytes <= KEY_BYTES_MAX) return key;
-    throw new InvalidArgumentError(
-      `the key ${show(parts)} has ${sizeBytes} bytes, but the limit is ${KEY_BYTES_MAX}; use a hash of the long part`,
-    );
+  key(parts: readonly KeyPartInput[]): Uint8Array {
+    return encodeKey(this.#prefix, partsOf(parts));
   }
 
   /** The keys that have more parts after `prefix`. */
-  range(prefix: readonly KeyPart[]): KeySpan {
+  range(prefix: readonly KeyPartInput[]): KeySpan {
     const key = this.key(prefix);
     return { start: successor(key), end: concatBytes(key, Uint8Array.of(0xff)) };
   }

@@ -8,9 +8,10 @@
  * that would not come back as it was written is rejected.
  */
 import { types } from 'node:util';
-import { copyBytes, viewOf } from '@tessera/base';
+import { copyBytes, isInstant, isPlainDate, viewOf } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
+import { hasSymbolKey, VALUE_BYTES_MAX } from '@tessera/client-core/value-limits';
 import { UnreadableEntryError } from './unreadable-entry.ts';
 
 const JSON_TEXT = 0x01;
@@ -19,6 +20,8 @@ const BYTES = 0x03;
 const EXPIRES = 0x10;
 /** Far below the depth at which the stack overflows. A circular structure reaches it too. */
 const DEPTH_MAX = 200;
+/** A bigint with more bits has more digits than a value has bytes. */
+const BIGINT_BITS_MAX = Math.ceil(VALUE_BYTES_MAX * Math.log2(10)) + 1;
 
 /** Decodes a part of any Uint8Array without creating a view. */
 const { utf8Slice } = Buffer.prototype as { utf8Slice(this: Uint8Array, start: number, end: number): string };
@@ -28,6 +31,8 @@ class Tagger {
   hasTags = false;
   readonly #path: (string | number)[] = [];
   readonly #isReadable: boolean;
+  /** A lower bound of the stored size, so that a value that is too large is rejected before it is encoded. */
+  #sizeBytes = 0;
 
   /** With `isReadable`, dates are written in ISO 8601 instead of milliseconds. */
   constructor(isReadable = false) {
@@ -37,13 +42,16 @@ class Tagger {
   convert(value: unknown): unknown {
     switch (typeof value) {
       case 'string':
+        this.#grow(value.length);
+        return value;
       case 'boolean':
         return value;
       case 'number':
         if (Object.is(value, -0)) return this.#tag('$number', '-0');
         return Number.isFinite(value) ? value : this.#tag('$number', String(value));
       case 'bigint':
-        return this.#tag('$bigint', String(value));
+        if (BigInt.asIntN(BIGINT_BITS_MAX, value) !== value) throw tooLarge();
+        return this.#tag('$bigint', this.convert(String(value)));
       case 'undefined':
         return this.#tag('$undefined', 0);
       case 'object':
@@ -54,13 +62,15 @@ class Tagger {
   }
 
   #object(value: object): unknown {
-    if (Array.isArray(value)) return this.#items(value);
+    if (Array.isArray(value)) return this.#items(value, value.length);
     const prototype: object | null = Object.getPrototypeOf(value);
     // This also recognizes the plain objects of another realm, such as Jest's sandbox.
     if (prototype === null || Object.getPrototypeOf(prototype) === null) {
+      if (hasSymbolKey(value)) throw this.#unsupported('an object with a symbol as a key');
       // An object without a prototype is a hash table, which is several times slower to fill and to stringify.
       const copy: Record<string, unknown> = {};
       for (const name of Object.keys(value)) {
+        this.#grow(name.length + 3);
         const needsEscape = name.startsWith('$');
         const item = this.#child(name, (value as Record<string, unknown>)[name]);
         this.hasTags ||= needsEscape;
@@ -71,13 +81,24 @@ class Tagger {
       return copy;
     }
     if (types.isDate(value)) return this.#tag('$date', (this.#isReadable && value.toJSON()) || String(value.getTime()));
-    if (types.isUint8Array(value)) return this.#tag('$bytes', Buffer.from(value).toString('base64'));
-    if (types.isMap(value)) return this.#tag('$map', this.#items(value));
-    if (types.isSet(value)) return this.#tag('$set', this.#items(value));
+    if (types.isUint8Array(value)) {
+      this.#grow(value.length);
+      return this.#tag('$bytes', Buffer.from(value).toString('base64'));
+    }
+    if (types.isMap(value)) return this.#tag('$map', this.#items(value, value.size));
+    if (types.isSet(value)) return this.#tag('$set', this.#items(value, value.size));
+    if (isInstant(value)) return this.#tag('$instant', String(value));
+    if (isPlainDate(value)) return this.#tag('$plainDate', String(value));
     throw this.#unsupported(`an instance of ${value.constructor?.name || 'a class'}`);
   }
 
-  #items(items: Iterable<unknown>): unknown[] {
+  #grow(bytes: number): void {
+    this.#sizeBytes += bytes;
+    if (this.#sizeBytes > VALUE_BYTES_MAX) throw tooLarge();
+  }
+
+  #items(items: Iterable<unknown>, count: number): unknown[] {
+    this.#grow(2 * count);
     return Array.from(items, (item, i) => this.#child(i, item));
   }
 
@@ -93,15 +114,22 @@ class Tagger {
 
   #tag(tag: string, body: unknown): object {
     this.hasTags = true;
+    // Bytes are stored without their tag if they are the whole value.
+    if (this.#path.length > 0) this.#grow(tag.length);
     return { [tag]: body };
   }
 
   #unsupported(what: string): InvalidArgumentError {
-    const supported = 'plain objects, arrays, primitives, Date, Uint8Array, Map and Set';
+    const supported =
+      'plain objects, arrays, primitives, Date, Temporal.Instant, Temporal.PlainDate, Uint8Array, Map and Set';
     return new InvalidArgumentError(
       `cannot store ${['value', ...this.#path].join('.')}: it is ${what}; use ${supported}`,
     );
   }
+}
+
+function tooLarge(): InvalidArgumentError {
+  return new InvalidArgumentError(`cannot store the value: it exceeds the limit of ${VALUE_BYTES_MAX} bytes; split it`);
 }
 
 const ISO_TIME = /^([+-]\d\d)?\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)$/;
@@ -111,6 +139,8 @@ const REVIVERS = new Map<string, (body: unknown) => unknown>([
   ['$bigint', (body) => BigInt(body as string)],
   ['$undefined', () => undefined],
   ['$date', (body) => new Date(ISO_TIME.test(body as string) ? (body as string) : Number(body))],
+  ['$instant', (body) => Temporal.Instant.from(body as string)],
+  ['$plainDate', (body) => Temporal.PlainDate.from(body as string)],
   ['$bytes', (body) => new Uint8Array(Buffer.from(body as string, 'base64'))],
   ['$map', (body) => new Map(revive(body) as [unknown, unknown][])],
   ['$set', (body) => new Set(revive(body) as unknown[])],
@@ -123,11 +153,25 @@ const BODIES = new Map<string, readonly [expected: string, isValid: (body: unkno
   ['$number', ['"NaN", "Infinity", "-Infinity" or "-0"', matching(/^(NaN|-?Infinity|-0)$/)]],
   ['$bigint', ['a string of digits', matching(/^-?\d+$/)]],
   ['$undefined', ['0', (body) => body === 0]],
-  ['$date', ['a time with a zone, such as "2030-01-31T12:00:00Z"', (body) => body === 'NaN' || isTime(body)]],
+  [
+    '$date',
+    [
+      'a time with a zone, such as "2030-01-31T12:00:00Z", in whole milliseconds',
+      (body) => body === 'NaN' || (isTime(body) && !/\.\d{3}0*[1-9]/.test(body)),
+    ],
+  ],
+  ['$instant', ['a time with a zone, such as "2030-01-31T12:00:00Z"', isTime]],
+  ['$plainDate', ['a date such as "2030-01-31"', matching(/^([+-]\d\d)?\d{4}-\d\d-\d\d(\[u-ca=[\w-]+\])?$/)]],
   ['$bytes', ['base64', (body) => typeof body === 'string' && Buffer.from(body, 'base64').toString('base64') === body]],
   [
     '$map',
-    ['an array of pairs', (body) => Array.isArray(body) && body.every((one) => Array.isArray(one) && one.length === 2)],
+    [
+      'an array of pairs with different keys',
+      (body) =>
+        Array.isArray(body) &&
+        body.every((one) => Array.isArray(one) && one.length === 2) &&
+        new Map(body).size === body.length,
+    ],
   ],
   ['$set', ['an array', Array.isArray]],
 ]);
@@ -188,6 +232,7 @@ function revive(value: unknown): unknown {
 export function encodeValue(value: unknown): Uint8Array {
   if (value === undefined) throw new InvalidArgumentError('cannot store undefined; store null, or delete the key');
   if (types.isUint8Array(value)) {
+    if (value.length > VALUE_BYTES_MAX) throw tooLarge();
     const record = Buffer.allocUnsafe(1 + value.length);
     record[0] = BYTES;
     record.set(value, 1);
@@ -195,6 +240,7 @@ export function encodeValue(value: unknown): Uint8Array {
   }
   const tagger = new Tagger();
   const record = Buffer.from(` ${JSON.stringify(tagger.convert(value))}`);
+  if (record.length > VALUE_BYTES_MAX) throw tooLarge();
   record[0] = tagger.hasTags ? TAGGED_JSON : JSON_TEXT;
   return record;
 }

@@ -33,7 +33,7 @@ import {
 import { definitionsPrefix } from '@tessera/codec';
 import { holdProcess } from '@tessera/env/application';
 import { warnProgram } from '@tessera/env/node';
-import { type Key, type KeyPart, partsOf } from '@tessera/kv-format';
+import { type Key, type KeyPart, type KeyPartInput, partsOf } from '@tessera/kv-format';
 import { type StopOptions, stopTimeoutOf, withinStopTimeout } from './consumer.ts';
 import { type CollectionOptions, Entries } from './entries.ts';
 import { holding } from './holding.ts';
@@ -96,7 +96,7 @@ export interface KvMigrator extends Migrator<KvTransaction> {
    * entries outside the prefix. It is called again if its batch is retried, so it must have no other side effects.
    */
   updateEntries(
-    prefix: readonly KeyPart[],
+    prefix: readonly KeyPartInput[],
     change: (entry: Entry<MigrationRow>, tx: KvTransaction) => EntryChange | Promise<EntryChange>,
     options: StepOptions,
   ): Promise<void>;

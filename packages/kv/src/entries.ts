@@ -2,7 +2,16 @@
 
 import { type KeySpan, successor } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client';
-import { decodeValue, expiryOf, isLive, type Key, type KeyPart, partsOf, type Reader } from '@tessera/kv-format';
+import {
+  decodeValue,
+  expiryOf,
+  isLive,
+  type Key,
+  type KeyPart,
+  type KeyPartInput,
+  partsOf,
+  type Reader,
+} from '@tessera/kv-format';
 import { KeyExistsError } from './errors.ts';
 import { BATCH_BYTES, type Entry, entryOf, Listing, type ListOptions } from './listing.ts';
 import { checkArgument, checkArity, checkOptions, DURATION, FLAG, given, PREFIX, type Rules, show } from './options.ts';
@@ -171,10 +180,10 @@ export class Entries<Value = unknown, Input = Value> {
    * Deletes the entries that `list({ prefix })` would return, and returns their number. Outside a transaction it commits
    * in batches, so there may be any number of entries. Call it again after a failure.
    */
-  async deletePrefix(prefix: readonly KeyPart[]): Promise<number> {
+  async deletePrefix(prefix: readonly KeyPartInput[]): Promise<number> {
     checkArity('deletePrefix', arguments, 1, USE_ARRAY);
     checkArgument('deletePrefix', 'the prefix', prefix, PREFIX);
-    const key = [...this.#prefix, ...prefix];
+    const key = [...this.#prefix, ...partsOf(prefix)];
     if (key.length === 0) throw new InvalidArgumentError('deletePrefix: the empty prefix would delete every entry');
     const scope = this.#scope;
     const span = { operation: 'deletePrefix', key };

@@ -1,4 +1,5 @@
 /** The key-value API for applications: `open`. */
+export type { TemporalInstant, TemporalPlainDate } from '@tessera/base';
 export { type ErrorDetails, TesseraError } from '@tessera/base';
 export type {
   AddIndexOptions,
@@ -29,6 +30,7 @@ export type {
   IndexBuild,
   Indexes,
   IndexInfo,
+  InputOf,
   JoinColumns,
   JsonColumn,
   JsonValue,
@@ -120,6 +122,7 @@ export type {
   JobState,
   Key,
   KeyPart,
+  KeyPartInput,
   RepeatInfo,
 } from '@tessera/kv-format';
 export { UnreadableEntryError } from '@tessera/kv-format';

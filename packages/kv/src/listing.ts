@@ -11,6 +11,7 @@ import {
   isLive,
   type Key,
   type KeyPart,
+  type KeyPartInput,
   parseCursor,
   partsOf,
   type Reader,
@@ -30,7 +31,7 @@ export interface Entry<T> {
 /** Options of `list`. The entries must satisfy all of `prefix`, `start` and `end`. */
 export interface ListOptions {
   /** Lists the keys that start with these parts and have at least one more. Default: all keys. */
-  readonly prefix?: readonly KeyPart[];
+  readonly prefix?: readonly KeyPartInput[];
   /** The lowest key, inclusive. It is a whole key, not the part after `prefix`. */
   readonly start?: Key | undefined;
   /** The highest key, exclusive. It is a whole key, not the part after `prefix`. */
@@ -85,7 +86,7 @@ export class Listing<T> implements AsyncIterable<Entry<T>> {
     const { prefix = [], reverse = false, limit = Infinity, cursor } = options;
     const { data } = scope.context.layout;
     const stored = (key: Key): Uint8Array => data.key([...base, ...partsOf(key)]);
-    this.#prefix = [...base, ...prefix];
+    this.#prefix = [...base, ...partsOf(prefix)];
     const whole = data.range(this.#prefix);
     let { start, end } = whole;
     const bound = (name: string, key: Key): Uint8Array => {

@@ -4,7 +4,15 @@ import { successor } from '@tessera/base';
 import { type Change, InvalidArgumentError, type Watch } from '@tessera/client';
 
 import { holdProcess } from '@tessera/env/application';
-import { decodeValue, isLive, type Key, type KeyPart, partsOf, type Section } from '@tessera/kv-format';
+import {
+  decodeValue,
+  isLive,
+  type Key,
+  type KeyPart,
+  type KeyPartInput,
+  partsOf,
+  type Section,
+} from '@tessera/kv-format';
 import { type Entry, entryOf } from './listing.ts';
 import { ANY, checkOptions, checkScope, given, NAME, PREFIX, type Rules, SIGNAL } from './options.ts';
 import type { Context } from './scope.ts';
@@ -12,7 +20,7 @@ import type { Context } from './scope.ts';
 /** Options of `watch`. Without `prefix` or `key`, it watches all entries. */
 export interface KvWatchOptions {
   /** Watches the keys that start with these parts and have at least one more. */
-  readonly prefix?: readonly KeyPart[];
+  readonly prefix?: readonly KeyPartInput[];
   /** Watches this key only. */
   readonly key?: Key;
   /** Resumes after the `token` of an earlier watch, which must not be older than the GC safe point. */

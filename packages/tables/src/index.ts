@@ -9,6 +9,7 @@ export {
   defineTable,
   type Generator,
   type Indexes,
+  type InputOf,
   type JsonColumn,
   type JsonValue,
   jsonColumn,

@@ -236,9 +236,10 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   }
 
   /**
-   * Inserts one row or a list of rows, replacing those with the same primary keys, or with the same values in the
-   * unique index `onConflict`. Columns that are not in this table's
-   * definition, because a later version of the application added them, keep their values.
+   * Inserts one row or a list of rows, replacing those with the same primary keys. With `onConflict`, it updates those
+   * with the same values in that unique index, and keeps their omitted columns; see {@link UpsertOptions.omitted}.
+   * Columns that are not in this table's definition,
+   * because a later version of the application added them, keep their values.
    */
   upsert<const R extends Exclude<Returning<C>, false>>(
     rows: readonly NewRow<C, O>[],
@@ -266,7 +267,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
         : optionsOf(method, unchecked, UPSERT_RULES, USE_ARRAY);
     const names = returnedNames(context.live.cachedLayout, options.returning);
     const isList = Array.isArray(given);
-    const rows = new NewRows(context, isList ? given : [given as PlainRow], method === 'insert', options.onConflict);
+    const rows = new NewRows(context, isList ? given : [given as PlainRow], method === 'insert', options);
     using _ = this.#reserve(rows.sizeBytes);
     const result = await this.#call(method, options, (limits) =>
       this.#inOrder(

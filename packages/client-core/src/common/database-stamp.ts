@@ -12,6 +12,7 @@ import { HistoryRecords } from '@tessera/history';
 import { type PdCallOptions, type PdClient, PdError } from '@tessera/pd-client';
 import { type ClientError, InvalidArgumentError } from './errors.ts';
 import type { KeySpace } from './key-space.ts';
+import { show } from './option-check.ts';
 
 const STAMP = /(_db[0-9a-f]{8})(?:t([0-9a-f]{16}))?$/;
 
@@ -39,7 +40,9 @@ export class DatabaseStamp {
    * Returns the position without its stamp. Positions from before `SINCE.stampedPositions` have none, and are accepted.
    */
   remove(what: 'cursor' | 'watch token', position: string): string {
-    const stamp = typeof position === 'string' ? STAMP.exec(position) : null;
+    if (typeof position !== 'string')
+      throw new InvalidArgumentError(`invalid ${what} ${show(position)}: it must be a string`);
+    const stamp = STAMP.exec(position);
     if (stamp === null) return position;
     if (stamp[1] === this.#suffix) return position.slice(0, stamp.index);
     throw invalid(what, position, 'it belongs to another database or keyspace, for example to the source of a restore');

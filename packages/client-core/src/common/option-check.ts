@@ -69,9 +69,15 @@ const SYNONYMS = new Map([
 const WARNINGS_MAX = 100;
 const warned = new Set<string>();
 
+const SHOWN = { depth: 1, maxStringLength: 80, maxArrayLength: 10, breakLength: Infinity, compact: true };
+const SHOWN_LENGTH_MAX = 1000;
+
 /** Formats a key or value for an error message. */
 export function show(value: unknown): string {
-  return inspect(value, { depth: 1, maxStringLength: 80, maxArrayLength: 10, breakLength: Infinity, compact: true });
+  // Printing the digits of a huge bigint takes seconds.
+  if (typeof value === 'bigint' && BigInt.asIntN(256, value) !== value) return 'a bigint of more than 255 bits';
+  const text = inspect(value, SHOWN);
+  return text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX).toWellFormed()}...` : text;
 }
 
 export function warnOnce(text: string): void {
@@ -202,7 +208,8 @@ export function advise(names: string, advice: string): Advice {
 /** Throws unless `value` is undefined or one of `choices`. */
 export function checkChoice(option: string, value: unknown, choices: readonly string[]): void {
   if (value === undefined || choices.includes(value as string)) return;
-  throw new InvalidArgumentError(`${option} must be one of ${choices.join(', ')}, not "${String(value)}"`);
+  const shown = typeof value === 'string' ? `"${value}"` : show(value);
+  throw new InvalidArgumentError(`${option} must be one of ${choices.join(', ')}, not ${shown}`);
 }
 
 function normalized(name: string): string {

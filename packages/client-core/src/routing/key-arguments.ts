@@ -16,10 +16,16 @@ const DEFAULT_PAGE_SIZE = 256; // DRAWN: 2, 16
 /**
  * Returns a private copy of a key or value, because requests are encoded later and again on every retry, when the
  * caller may have reused its buffer. Small copies come from Node's buffer pool, which is about 0.3 us cheaper than a
- * new ArrayBuffer. Throws InvalidArgumentError for numbers and objects, which would be stored as something else.
+ * new ArrayBuffer. Throws InvalidArgumentError for numbers, objects and strings with an unpaired surrogate, which would be
+ * stored as something else.
  */
 export function toBytes(bytes: Bytes): Uint8Array {
-  if (typeof bytes === 'string') return Buffer.from(bytes, 'utf8');
+  if (typeof bytes === 'string') {
+    if (bytes.isWellFormed()) return Buffer.from(bytes, 'utf8');
+    throw new InvalidArgumentError(
+      `${show(bytes)} contains an unpaired surrogate, which UTF-8 cannot encode; use toWellFormed() or bytes`,
+    );
+  }
   if (!isByteArray(bytes)) throw notBytes(bytes);
   const copy = Buffer.allocUnsafe(bytes.length);
   copy.set(bytes);
@@ -82,7 +88,7 @@ export function ownRange<O extends KeySelector>(options: O): O {
 }
 
 function notBytes(given: unknown): InvalidArgumentError {
-  const kind = (given as { constructor?: { name?: string } } | null | undefined)?.constructor?.name ?? String(given);
+  const kind = (given as { constructor?: { name?: string } } | null | undefined)?.constructor?.name ?? show(given);
   return new InvalidArgumentError(`keys and values must be strings or Uint8Arrays, not ${kind}`);
 }
 
@@ -92,11 +98,16 @@ export function pagingOf(options: { readonly limit?: number; readonly pageSize?:
   readonly pageSize: number;
 } {
   const { limit = Number.POSITIVE_INFINITY, pageSize = DEFAULT_PAGE_SIZE } = options;
-  if (typeof limit === 'bigint' || !(limit >= 0) || (Number.isFinite(limit) && !Number.isInteger(limit))) {
+  if (
+    typeof limit === 'bigint' ||
+    (typeof limit === 'object' && limit !== null) ||
+    !(limit >= 0) ||
+    (Number.isFinite(limit) && !Number.isInteger(limit))
+  ) {
     throw new InvalidArgumentError(`limit must be a non-negative integer, not ${show(limit)}`);
   }
   if (!Number.isInteger(pageSize) || pageSize < 1 || pageSize > MAX_PAGE_SIZE) {
-    throw new InvalidArgumentError(`pageSize must be an integer from 1 to ${MAX_PAGE_SIZE}, not ${pageSize}`);
+    throw new InvalidArgumentError(`pageSize must be an integer from 1 to ${MAX_PAGE_SIZE}, not ${show(pageSize)}`);
   }
   return { limit, pageSize };
 }

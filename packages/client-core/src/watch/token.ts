@@ -7,9 +7,10 @@
  *
  * Applications receive it with the stamp of the database (`database-stamp.ts`).
  */
-import { fromHex, isDate, latin1, toHex } from '@tessera/base';
+import { epochMsOf, fromHex, latin1, type TemporalInstant, toHex } from '@tessera/base';
 import { composeTimestamp } from '@tessera/codec';
 import { InvalidArgumentError } from '../common/errors.ts';
+import { show } from '../common/option-check.ts';
 
 export interface Place {
   readonly ts: bigint;
@@ -22,12 +23,12 @@ export function tokenOf({ ts, key }: Place): string {
 }
 
 /** Converts a timestamp, a date or a token to a position. */
-export function placeOf(from: bigint | Date | string): Place {
+export function placeOf(from: bigint | Date | TemporalInstant | string): Place {
   if (typeof from === 'bigint') return { ts: from };
   if (typeof from !== 'string') {
-    const ms = isDate(from) ? from.getTime() : Number.NaN;
+    const ms = epochMsOf(from);
     if (Number.isNaN(ms))
-      throw new InvalidArgumentError(`${from} is not a timestamp (bigint), a Date or a watch token`);
+      throw new InvalidArgumentError(`${show(from)} is not a timestamp (bigint), a Date or a watch token`);
     // The oracle never issues this timestamp, so stores do not take it for a position on another timeline.
     return { ts: ms > 0 ? composeTimestamp(ms, 0) - 1n : 0n };
   }

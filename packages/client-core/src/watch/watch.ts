@@ -1,5 +1,6 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** The public interface of a watch: an iterator of changes that continues until it is closed or fails. */
+import type { TemporalInstant } from '@tessera/base';
 import type { RawChange } from './change.ts';
 import type { Place } from './token.ts';
 import type { Watcher } from './watcher.ts';
@@ -21,7 +22,7 @@ export interface WatchOptions extends WatchRange {
    * default is the current time. It must not be older than the GC safe point (10 minutes by default). Raw keys of API
    * V1 have no history and do not support this option.
    */
-  readonly from?: bigint | Date | string;
+  readonly from?: bigint | Date | TemporalInstant | string;
   /**
    * With `commit` (the default), changes are delivered in commit order across all regions, after a short delay until
    * every region has reached their timestamp. With `key`, they are delivered immediately and are ordered only for each

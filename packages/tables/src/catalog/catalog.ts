@@ -8,6 +8,8 @@
 import { concatBytes, fromUtf8, ignoreFault, nameHint, SINCE, utf8 } from '@tessera/base';
 import type { CallOptions, Snapshot, StoreRange, Transaction } from '@tessera/client-core';
 import { isPermissionDenied, observeReads, reportRange } from '@tessera/client-core';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
+import { show } from '@tessera/client-core/option-check';
 import {
   CATALOG_ID,
   DEFINITION_PREFIX,
@@ -33,7 +35,15 @@ export const TABLE_KEYS: StoreRange = { start: tablePrefix(CATALOG_ID), end: tab
 export const LOG_TABLE = 'tessera_migrations';
 export { ownershipAmong, type StoredTable };
 
+/** A name of this length fits a key of 8 KiB in any script. */
+const NAME_LENGTH_MAX = 2048;
+
 function keyOf(name: string): Uint8Array {
+  if (name.length > NAME_LENGTH_MAX || !name.isWellFormed()) {
+    throw new InvalidArgumentError(
+      `the table name ${show(name)} has more than ${NAME_LENGTH_MAX} characters, or an unpaired surrogate`,
+    );
+  }
   return concatBytes(DEFINITION_PREFIX, utf8(name));
 }
 

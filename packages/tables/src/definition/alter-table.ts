@@ -14,6 +14,14 @@ import {
   type StoredTtl,
 } from './stored-table.ts';
 
+/** The stores scan no more columns. The limits of indexes bound the work of opening a table and of each write. */
+const COUNTS_MAX = { columns: 5000, indexes: 512, 'columns in a key': 64 } as const;
+
+export function checkCount(table: string, what: keyof typeof COUNTS_MAX, count: number): void {
+  if (count <= COUNTS_MAX[what]) return;
+  throw new InvalidArgumentError(`table ${table} would have ${count} ${what}, but the limit is ${COUNTS_MAX[what]}`);
+}
+
 /** Throws InvalidArgumentError if a migration is rewriting the table, which relies on a stable definition. */
 export function checkNotRewriting({ name, rewrite }: StoredTable): void {
   if (rewrite === undefined) return;

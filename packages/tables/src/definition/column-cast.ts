@@ -1,5 +1,6 @@
 /** The conversions of `changeColumn` without a callback. Each is exact, or fails. */
 import { types } from 'node:util';
+import { findRoundedNumber } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 
@@ -10,13 +11,6 @@ const INTEGER = /^-?\d+$/;
 const NUMERIC_TYPE = /^(decimal|bigint|int|real)/;
 /** The column types whose values are JavaScript numbers. */
 const DOUBLE_TYPE = /^(int|real)/;
-const JSON_ESCAPE = /\\./g;
-const JSON_STRING_WITHOUT_ESCAPES = /"[^"]*"/g;
-const UNSIGNED_JSON_NUMBER = /\d[\d.e+-]*/gi;
-const EXPONENT_OR_POINT = /e.*|\./gi;
-const OUTER_ZEROS = /^0+|0+$/g;
-/** This many significant digits identify every double. */
-const DOUBLE_DIGITS_MAX = 17;
 
 /** Converts a value of the column type `from` for the type `to`. The column then validates the result. */
 export function cast(value: unknown, from: string, to: string): unknown {
@@ -46,19 +40,7 @@ function parseJson(text: string): unknown {
       `${show(text)} is not JSON; pass a function that converts it, such as (text) => text to keep it as a string`,
     );
   }
-  const numbers = text.replace(JSON_ESCAPE, '').replace(JSON_STRING_WITHOUT_ESCAPES, '');
-  for (const [number] of numbers.matchAll(UNSIGNED_JSON_NUMBER)) {
-    // An encoder that prints 17 digits, as C does, writes a double exactly, but not in its shortest form.
-    const digits = significantDigits(number);
-    const printed = INTEGER.test(number)
-      ? []
-      : [Number(number).toPrecision(Math.min(Math.max(digits.length, 1), DOUBLE_DIGITS_MAX))];
-    if ([String(Number(number)), ...printed].some((one) => significantDigits(one) === digits)) continue;
-    throw new InvalidArgumentError(`json would round the number ${number}; pass a function that converts the text`);
-  }
-  return parsed;
-}
-
-function significantDigits(number: string): string {
-  return number.replace(EXPONENT_OR_POINT, '').replace(OUTER_ZEROS, '');
+  const rounded = findRoundedNumber(text);
+  if (rounded === undefined) return parsed;
+  throw new InvalidArgumentError(`json would round the number ${rounded}; pass a function that converts the text`);
 }

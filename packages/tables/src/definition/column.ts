@@ -1,8 +1,8 @@
 /** Column types, and the conversion of their values between JavaScript and storage. */
-import { types } from 'node:util';
-import { AssertionError, copyBytes, fromUtf8, isBytes, isPlain, nameHint, utf8 } from '@tessera/base';
+import { AssertionError, copyBytes, fromUtf8, isBytes, nameHint, utf8 } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
+import { VALUE_BYTES_MAX } from '@tessera/client-core/value-limits';
 import {
   ColumnType,
   DECIMALS,
@@ -12,13 +12,13 @@ import {
   type Json,
   orderOf,
   parseDecimal,
-  parseJson,
   type Time,
   TypeFlag,
   textOfJson,
   type Value,
 } from '@tessera/datum';
-import { dateOfText, dateOfTime, MILLIS, timeOfDate } from './dates.ts';
+import { dateOfText, dateOfTime, MILLIS, timeOfValue } from './dates.ts';
+import { jsonOf, tooLarge } from './json-value.ts';
 
 type Order = ReturnType<typeof orderOf>;
 
@@ -41,6 +41,8 @@ const COLLATIONS: Readonly<Record<string, number>> = {
 const BINARY = 63;
 const DIGITS_MAX = 65;
 const FRACTION_MAX = 30;
+/** Leaves space for a sign, a point and leading zeros. */
+const DECIMAL_LENGTH_MAX = 256;
 const NANOS_PER_MS = 1_000_000;
 
 const LONG = new FieldType({ type: ColumnType.LongLong, length: 20 });
@@ -79,7 +81,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   },
   datetime: {
     type: new FieldType({ type: ColumnType.DateTime, length: 23, decimal: MILLIS }),
-    toStored: timeOfDate,
+    toStored: timeOfValue,
     fromStored: (value) => dateOfTime(value as Time),
   },
   duration: {
@@ -97,33 +99,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
 export function safeNumber(value: bigint): number {
   const number = Number(value);
   if (Number.isSafeInteger(number)) return number;
-  throw new RangeError(`${value} is too large for a column of type int; use the type bigint`);
-}
-
-/** Whether JSON would store `{}`, null or an object of indexes in place of a value. `toJSON` has already been applied. */
-function isLostInJson(value: unknown): boolean {
-  if (typeof value === 'number') return !Number.isFinite(value);
-  if (typeof value !== 'object' || value === null || Array.isArray(value) || isPlain(value)) return false;
-  if (types.isMap(value) || types.isSet(value) || types.isPromise(value) || ArrayBuffer.isView(value)) return true;
-  const isBuiltIn = Object.prototype.toString.call(value) !== '[object Object]' && !types.isBoxedPrimitive(value);
-  return isBuiltIn && Object.keys(value).length === 0;
-}
-
-function jsonOf(value: unknown, column: string): Json | undefined {
-  const check = (name: string, part: unknown): unknown => {
-    if (!isLostInJson(part)) return part;
-    const what = `${types.isNativeError(part) ? 'an Error' : show(part)}${name === '' ? '' : ` in "${name}"`}`;
-    throw new InvalidArgumentError(
-      `column ${column}: JSON cannot represent ${what}; convert it to a plain object, an array, a string or null`,
-    );
-  };
-  try {
-    return parseJson(JSON.stringify(value, check));
-  } catch (error) {
-    if (error instanceof InvalidArgumentError) throw error;
-    // The value is circular, too deeply nested, or contains a bigint.
-    return undefined;
-  }
+  throw new InvalidArgumentError(`${value} is too large for the type int, whose limit is 2^53; use the type bigint`);
 }
 
 function durationOfMs(value: unknown): Duration | undefined {
@@ -137,16 +113,26 @@ function durationOfMs(value: unknown): Duration | undefined {
   }
 }
 
+/** A number counts unless it may have lost digits, and so does an object of a decimal library. */
+function decimalText(value: unknown): string | undefined {
+  if (typeof value === 'string') return value;
+  if (typeof value === 'number') return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? String(value) : undefined;
+  if (typeof value === 'bigint') return BigInt.asIntN(256, value) === value ? String(value) : undefined;
+  // Parsed JSON can replace the method that `String` calls, and the text of a list is that of its items.
+  if (typeof value !== 'object' || value === null || Symbol.iterator in value) return undefined;
+  return typeof value.toString === 'function' ? String(value) : undefined;
+}
+
 function decimalKind(length: number, decimal: number): Kind | undefined {
   if (!(length >= 1 && length <= DIGITS_MAX && decimal >= 0 && decimal <= Math.min(length, FRACTION_MAX))) return;
   return {
     type: new FieldType({ type: ColumnType.NewDecimal, length, decimal }),
     toStored(value) {
-      // Parsed JSON can replace the method that `String` calls.
-      if (isPlain(value) && typeof value.toString !== 'function') return undefined;
-      const [, int = '', fraction = ''] = /^-?(\d+)(?:\.(\d+))?$/.exec(String(value)) ?? [];
+      const text = decimalText(value);
+      if (text === undefined || text.length > DECIMAL_LENGTH_MAX) return undefined;
+      const [, int = '', fraction = ''] = /^-?(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
       if (int === '' || fraction.length > decimal || int.replace(/^0+/, '').length > length - decimal) return undefined;
-      const whole = `${String(value).startsWith('-') ? '-' : ''}${int}.${fraction.padEnd(decimal, '0')}`;
+      const whole = `${text.startsWith('-') ? '-' : ''}${int}.${fraction.padEnd(decimal, '0')}`;
       return parseDecimal(whole.replace(/\.$/, ''))?.value;
     },
     fromStored: (value) => (value as Decimal).toString(),
@@ -277,6 +263,7 @@ export class Column {
   toStored(value: unknown): Value | null {
     const isAbsent = value === undefined || (value === null && !this.isJson);
     if (this.isNullable && (isAbsent || value === null)) return null;
+    if ((typeof value === 'string' || isBytes(value)) && value.length > VALUE_BYTES_MAX) throw tooLarge(this.name);
     const stored = isAbsent ? undefined : this.#kind.toStored(value, this.name);
     if (stored !== undefined) return stored;
     throw new InvalidArgumentError(`column ${this.name}: ${show(value)} is not a valid ${this.spelled}`);

@@ -81,8 +81,10 @@ function testOf(column: Column, operator: Operator, value: unknown): Term {
     const isNull: Term = { kind: 'test', column, operator: 'is null', values: [] };
     return operator === '=' ? isNull : { kind: 'not', term: isNull };
   }
+  if (operator === 'like' && column.type.evalType !== 'Bytes')
+    throw new InvalidArgumentError(`column ${column.name}: a pattern requires a text column, not ${column.spelled}`);
   const given = operator === 'in' && Array.isArray(value) ? value : [value];
-  const values = given.map((one) => {
+  const values = Array.from(given, (one) => {
     const stored = one === undefined ? null : column.toStored(one);
     if (stored !== null) return stored;
     throw new InvalidArgumentError(`column ${column.name}: "${operator}" does not accept ${String(one)}`);

@@ -1,16 +1,19 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** Converts dates and datetimes between JavaScript and storage. */
 
-import { isDate } from '@tessera/base';
+import { dateOfInstant, isDate, isInstant, isPlainDate, TOO_PRECISE } from '@tessera/base';
+import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { Time } from '@tessera/datum';
 
 /** The number of fractional digits of a second. */
 export const MILLIS = 3;
 const DATE = /^(\d{4})-(\d{2})-(\d{2})$/;
 
-/** Returns undefined unless `value` is a valid date in the form YYYY-MM-DD. */
+/** Returns undefined unless `value` is a `Temporal.PlainDate`, or a valid date in the form YYYY-MM-DD. */
 export function dateOfText(value: unknown): Time | undefined {
-  const [, year, month, day] = (DATE.exec(String(value)) ?? []).map(Number);
+  const text = isPlainDate(value) ? value.toString({ calendarName: 'never' }) : value;
+  if (typeof text !== 'string') return undefined;
+  const [, year, month, day] = (DATE.exec(text) ?? []).map(Number);
   if (year === undefined || month === undefined || day === undefined) return undefined;
   const date = new Date(0);
   date.setUTCFullYear(year, month - 1, day);
@@ -18,9 +21,15 @@ export function dateOfText(value: unknown): Time | undefined {
   return new Time('date', 0, year, month, day);
 }
 
-/** Returns undefined unless `value` is a Date in the years 1 to 9999. */
-export function timeOfDate(value: unknown): Time | undefined {
-  if (!isDate(value)) return undefined;
+/** Returns undefined unless `value` is a Date or an instant in the years 1 to 9999. Throws if it is too precise. */
+export function timeOfValue(value: unknown, column: string): Time | undefined {
+  if (!isInstant(value)) return isDate(value) ? timeOfDate(value) : undefined;
+  const date = dateOfInstant(value);
+  if (date === undefined) throw new InvalidArgumentError(`column ${column}: ${String(value)} ${TOO_PRECISE}`);
+  return timeOfDate(date);
+}
+
+function timeOfDate(value: Date): Time | undefined {
   const year = value.getUTCFullYear();
   if (!(year >= 1 && year <= 9999)) return undefined;
   const clock = [value.getUTCHours(), value.getUTCMinutes(), value.getUTCSeconds(), value.getUTCMilliseconds() * 1000];

@@ -1,4 +1,5 @@
 /** Table definitions, and the row types that are inferred from them. */
+import type { TemporalInstant, TemporalPlainDate } from '@tessera/base';
 
 /** Case-insensitive collations for text columns. Those with `ai` in the name are also accent-insensitive. */
 export type Collation = 'utf8mb4_general_ci' | 'utf8mb4_unicode_ci' | 'utf8mb4_0900_ai_ci';
@@ -30,8 +31,8 @@ type PlainType =
  *   text           string    `text collate utf8mb4_0900_ai_ci` ignores case and accents
  *   bytes          Uint8Array
  *   boolean        boolean
- *   date           string    '1815-12-10'
- *   datetime       Date      millisecond precision
+ *   date           string    '1815-12-10'; calls also take a `Temporal.PlainDate`
+ *   datetime       Date      millisecond precision; calls also take a `Temporal.Instant`
  *   duration       number    milliseconds, up to 838 hours
  *   json           any JSON value
  */
@@ -87,6 +88,11 @@ export type ValueOf<T extends string> = T extends { readonly $value: infer V }
     ? PlainValue<Plain> | null
     : PlainValue<T>;
 
+/** The value of a column that a call takes: the one that reads return, or its equivalent in Temporal. */
+export type InputOf<T extends string> =
+  | ValueOf<T>
+  | (T extends 'datetime' | 'datetime?' ? TemporalInstant : T extends 'date' | 'date?' ? TemporalPlainDate : never);
+
 type NullableName<C extends Columns> = { [N in keyof C]: C[N] extends `${string}?` ? N : never }[keyof C];
 
 /** What the types of rows are made from: the type of a definition, or that of its `columns`. */
@@ -123,9 +129,9 @@ export type NewRow<S extends Shape, O extends keyof ColumnsOf<S> = never> = RowW
 >;
 
 type RowWithout<C extends Columns, O extends keyof C> = {
-  readonly [N in Exclude<keyof C, NullableName<C> | O>]: ValueOf<C[N]>;
+  readonly [N in Exclude<keyof C, NullableName<C> | O>]: InputOf<C[N]>;
 } & {
-  readonly [N in NullableName<C> | O]?: ValueOf<C[N]> | undefined;
+  readonly [N in NullableName<C> | O]?: InputOf<C[N]> | undefined;
 };
 
 export type ColumnName<C extends Columns> = keyof C & string;
@@ -136,8 +142,8 @@ export type PrimaryKey<C extends Columns> = ColumnName<C> | readonly [ColumnName
 /** The primary key of a row: one value, or an array of values for a composite key. */
 export type Key<C extends Columns, P extends PrimaryKey<C>> =
   P extends ColumnName<C>
-    ? ValueOf<C[P]>
-    : { readonly [I in keyof P]: P[I] extends ColumnName<C> ? ValueOf<C[P[I]]> : never };
+    ? InputOf<C[P]>
+    : { readonly [I in keyof P]: P[I] extends ColumnName<C> ? InputOf<C[P[I]]> : never };
 
 type Leading<T> = T extends readonly [...infer Rest, unknown] ? Readonly<T> | Leading<Rest> : never;
 
@@ -178,7 +184,7 @@ export interface TableDefinition<
   /** The columns whose values are generated if an insert omits them, such as `{ id: 'increment' }`. */
   readonly generated?: { readonly [N in O]?: Generator };
   /** The values of columns that an insert or upsert omits. A function is called once for each row. */
-  readonly defaults?: { readonly [N in O]?: ValueOf<C[N]> | (() => ValueOf<C[N]>) };
+  readonly defaults?: { readonly [N in O]?: InputOf<C[N]> | (() => InputOf<C[N]>) };
   /** Makes rows expire. An expired row is never returned, and is deleted in the background. */
   readonly ttl?: TableTtl<ColumnName<C>>;
 }

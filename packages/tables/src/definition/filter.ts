@@ -11,7 +11,16 @@ import { isPlain } from '@tessera/base';
 import { copyArgument } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { checkArgument, rule, show } from '@tessera/client-core/option-check';
-import type { Columns, ColumnsOf, Shape, ValueOf } from './definition.ts';
+import type { Columns, ColumnsOf, InputOf, Shape, ValueOf } from './definition.ts';
+
+/** The stores accept expressions of 1,000 levels, of which the comparisons of one filter need some. */
+const DEPTH_MAX = 900;
+/** More than a plan can hold. It bounds the work for a filter that is a part of another many times. */
+const FILTERS_MAX = 100_000;
+
+type Extent = Combination<Columns>['extent'];
+
+const SINGLE: Extent = { depth: 0, filters: 1 };
 
 /** A comparison of a column with values of the type `V`, made by {@link op}. */
 export class Comparison<V, Kind extends 'order' | 'pattern' | 'null' = 'order'> {
@@ -33,10 +42,13 @@ export class Comparison<V, Kind extends 'order' | 'pattern' | 'null' = 'order'> 
 export class Combination<C extends Columns> {
   declare readonly $columns: (columns: C) => void;
   readonly #condition: object;
+  /** @internal How deep it is as a tree of binary operators, and how many filters it has. */
+  readonly extent: { readonly depth: number; readonly filters: number };
 
   /** @internal */
-  constructor(condition: object) {
+  constructor(condition: object, extent = { depth: 0, filters: 1 }) {
     this.#condition = condition;
+    this.extent = extent;
   }
 
   /** @internal */
@@ -59,7 +71,7 @@ export class Addition<V> {
   }
 }
 
-type ColumnFilter<T extends string, V = NonNullable<ValueOf<T>>> =
+type ColumnFilter<T extends string, V = NonNullable<InputOf<T>>> =
   | Comparison<never, 'null'>
   | (T extends `json${string}` ? never : V | Comparison<V>)
   | (T extends `text${string}` ? Comparison<never, 'pattern'> : never);
@@ -70,7 +82,7 @@ type ColumnFilters<C extends Columns> = { readonly [N in keyof C]?: ColumnFilter
 export type Filter<S extends Shape> = ColumnFilters<ColumnsOf<S>> | Combination<ColumnsOf<S>>;
 
 type ColumnPatch<T extends string> =
-  | ValueOf<T>
+  | InputOf<T>
   | (T extends `${'int' | 'bigint' | 'real' | 'decimal' | 'duration'}${string}`
       ? Addition<NonNullable<ValueOf<T>>>
       : never);
@@ -124,11 +136,25 @@ export const op: Operators = {
   contains: (text) => new Comparison({ like: `%${literal('op.contains', text)}%` }),
   isNull: () => new Comparison({ '=': null }),
   isNotNull: () => new Comparison({ '<>': null }),
-  and: (...filters) => new Combination({ and: filters.map(conditionOf) }),
-  or: (...filters) => new Combination({ or: filters.map(conditionOf) }),
-  not: (filter) => new Combination({ not: conditionOf(filter) }),
+  and: (...filters) => new Combination({ and: filters.map(conditionOf) }, extentOf('op.and', filters)),
+  or: (...filters) => new Combination({ or: filters.map(conditionOf) }, extentOf('op.or', filters)),
+  not: (filter) => new Combination({ not: conditionOf(filter) }, extentOf('op.not', [filter])),
   increment: (amount) => new Addition(present('op.increment', amount)),
 };
+
+function extentOf(method: string, operands: readonly unknown[]): Extent {
+  let [depth, filters] = [0, 0];
+  for (const operand of operands) {
+    const extent = operand instanceof Combination ? operand.extent : SINGLE;
+    depth = Math.max(depth, extent.depth);
+    filters += extent.filters;
+  }
+  depth += Math.ceil(Math.log2(Math.max(operands.length, 2)));
+  if (depth <= DEPTH_MAX && filters <= FILTERS_MAX) return { depth, filters };
+  throw new InvalidArgumentError(
+    `${method}: the filter is nested more than ${DEPTH_MAX} levels deep, or has more than ${FILTERS_MAX} parts; pass many filters to one call, or use op.in()`,
+  );
+}
 
 function literal(method: string, text: string): string {
   checkArgument(method, 'the text', text, TEXT);

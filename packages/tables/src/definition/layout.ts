@@ -4,6 +4,7 @@ import { types } from 'node:util';
 import { concatBytes, fromHex, isBytes, must, nameHint, plural, viewOf } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
+import { VALUE_BYTES_MAX } from '@tessera/client-core/value-limits';
 import { tablePrefix } from '@tessera/codec';
 import { ByteSink, readRow, type Value, writeKeyDatum, writeRow } from '@tessera/datum';
 import { Column } from './column.ts';
@@ -11,6 +12,7 @@ import { timeOfMs } from './dates.ts';
 import type { Generator } from './definition.ts';
 import { Addition } from './filter.ts';
 import { Index, type IndexEntry, isIntHandle } from './index-entry.ts';
+import { tooLarge } from './json-value.ts';
 import {
   findNamed,
   isSameKind,
@@ -44,11 +46,25 @@ export interface Assignments {
 /** Returns the memory that the strings, bytes and JSON values of a row take. */
 export function sizeBytesOf({ values }: Assignments): number {
   let bytes = 0;
-  for (const value of values) {
-    if (isBytes(value)) bytes += value.length;
-    else if (typeof value === 'object' && value !== null && 'bytes' in value) bytes += value.bytes.length;
-  }
+  for (const value of values) bytes += bytesIn(value);
   return bytes;
+}
+
+function bytesIn(value: Assignments['values'][number]): number {
+  if (isBytes(value)) return value.length;
+  return typeof value === 'object' && value !== null && 'bytes' in value ? value.bytes.length : 0;
+}
+
+/** With the prefix of a keyspace and in the memcomparable encoding, this is the default of `storage.max-key-size`, 8 KiB. */
+const KEY_BYTES_MAX = 7275;
+/** An index entry has two bytes for the length of a handle, so no row has ever had a longer one. */
+const HANDLE_BYTES_MAX = 0xffff;
+
+/** The columns that a row for an upsert has omitted. */
+export interface Omitted {
+  readonly columns: Column[];
+  /** One of them that has no default and is not nullable, so the row can only update a stored one. */
+  required?: Column;
 }
 
 /** A row as a JavaScript object. */
@@ -156,6 +172,8 @@ export class Layout {
   column(name: string): Column {
     const column = this.#byName.get(name);
     if (column !== undefined) return column;
+    if (typeof name !== 'string')
+      throw new InvalidArgumentError(`table ${this.name}: ${show(name)} is not a column name`);
     // The constructor calls this method before it has set `shown`.
     const names = (this.shown ?? this.columns).map((one) => one.name);
     throw new InvalidArgumentError(`table ${this.name} has no column "${name}"; ${nameHint(name, names, 'columns')}`);
@@ -164,14 +182,18 @@ export class Layout {
   /**
    * Converts a row for an insert or upsert. A column of the application's definition that the row omits gets its
    * default or null, or stays unassigned if it is generated. Throws InvalidArgumentError if a value is invalid, is
-   * missing, or belongs to no column.
+   * missing, or belongs to no column. If `omitted` is given, it is filled in, and only the primary key must be present.
    */
-  parseRow(row: PlainRow): Assignments {
+  parseRow(row: PlainRow, omitted?: Omitted): Assignments {
     const assignments = this.#parse(row, 'insert');
     for (const column of this.shown) {
-      if (assignments.values[column.place] !== undefined || this.generators.has(column)) continue;
+      if (assignments.values[column.place] !== undefined) continue;
+      omitted?.columns.push(column);
+      if (this.generators.has(column)) continue;
       const fallback = this.#defaults.get(column);
-      assignments.values[column.place] = column.toStored(typeof fallback === 'function' ? fallback() : fallback);
+      const isRequired = fallback === undefined && (!column.isNullable || this.#declaredRequired.includes(column));
+      if (omitted !== undefined && isRequired && !this.primary.includes(column)) omitted.required ??= column;
+      else assignments.values[column.place] = column.toStored(typeof fallback === 'function' ? fallback() : fallback);
     }
     return this.#checkRequired(assignments);
   }
@@ -204,6 +226,7 @@ export class Layout {
       if (column.name === name) continue;
       throw new InvalidArgumentError(`table ${this.name}: use the column name "${column.name}" instead of "${name}"`);
     }
+    let sizeBytes = 0;
     const values = this.columns.map((column) => {
       const value = given[column.name];
       // A column may have the name of a member that every object inherits, such as `constructor`.
@@ -214,7 +237,10 @@ export class Layout {
         if (method !== 'insert' && column.canIncrement) return new Increment(column.toStored(value.amount) as Value);
         throw new InvalidArgumentError(`column ${column.name}: op.increment() can only change a stored number`);
       }
-      return column.toStored(value);
+      const stored = column.toStored(value);
+      sizeBytes += bytesIn(stored);
+      if (sizeBytes > VALUE_BYTES_MAX) throw tooLarge(column.name);
+      return stored;
     });
     return { layout: this, values };
   }
@@ -338,8 +364,24 @@ export class Layout {
   #handle(key: Values): Uint8Array {
     if (this.hasIntHandles) return orderedInt(key[0] as bigint);
     SINK.clear();
-    for (const [i, value] of key.entries()) writeKeyDatum(value, (this.primary[i] as Column).type, SINK);
+    for (const [i, value] of key.entries()) {
+      if (bytesIn(value) > HANDLE_BYTES_MAX) throw this.#longKey(bytesIn(value));
+      writeKeyDatum(value, (this.primary[i] as Column).type, SINK);
+    }
     return SINK.take();
+  }
+
+  /** Returns the key of a new row, or of a new entry in `index`. Throws InvalidArgumentError if it is too long. */
+  checkedKey(key: Uint8Array, index?: Index): Uint8Array {
+    if (key.length > KEY_BYTES_MAX) throw this.#longKey(key.length, index);
+    return key;
+  }
+
+  #longKey(sizeBytes: number, index?: Index): InvalidArgumentError {
+    const subject = index === undefined ? 'the primary key' : `the entry in the index ${index.name}`;
+    return new InvalidArgumentError(
+      `table ${this.name}: ${subject} has ${sizeBytes} bytes, but the limit is ${KEY_BYTES_MAX}; use a hash of the long value`,
+    );
   }
 
   valuesAt(columns: readonly Column[], values: Values): Values {

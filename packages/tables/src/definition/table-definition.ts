@@ -3,7 +3,7 @@
 import { isPlain } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { advise, checkArgument, checkChoice, LIST, NAME, OptionCheck, rule } from '@tessera/client-core/option-check';
-import { checkColumnName } from './alter-table.ts';
+import { checkColumnName, checkCount } from './alter-table.ts';
 import type { AnyDefinition } from './definition.ts';
 import { Layout } from './layout.ts';
 import {
@@ -55,6 +55,7 @@ export function tableOf(definition: AnyDefinition): StoredTable {
   for (const [option, value] of Object.entries({ columns, indexes, uniqueIndexes, generated }))
     checkArgument('table', option, value, RECORD);
   if (typeof primaryKey !== 'string') checkArgument('table', 'primaryKey', primaryKey, COLUMN_NAMES);
+  checkCount(name, 'columns', Object.keys(columns).length);
   for (const column of Object.keys(columns)) checkColumnName(column);
   const all = [
     ...Object.entries(indexes).map(([index, names]) => ({ name: index, isUnique: false, columns: names })),
@@ -62,6 +63,9 @@ export function tableOf(definition: AnyDefinition): StoredTable {
   ];
   const invalid = all.find((index) => !Array.isArray(index.columns));
   if (invalid !== undefined) throw new InvalidArgumentError(`index ${invalid.name}: expected an array of column names`);
+  checkCount(name, 'indexes', all.length);
+  for (const key of [[primaryKey].flat(), ...all.map((index) => index.columns)])
+    checkCount(name, 'columns in a key', key.length);
   const table: StoredTable = {
     id: 0,
     name,
@@ -171,6 +175,7 @@ export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable 
     );
   }
   if (changes.length > 0) throw new TableChangedError(stored.name, changes);
+  if (columns.added.length > 0) checkCount(stored.name, 'columns', stored.columns.length + columns.added.length);
   const ttl = wanted.ttl && { ...wanted.ttl, column: currentName(wanted.ttl.column) };
   const withGenerator = (column: StoredColumn): StoredColumn => {
     const generated = wanted.columns.find(({ name }) => currentName(name) === column.name)?.generated;

@@ -3,7 +3,7 @@
 import { isPlain } from '@tessera/base';
 import type { CallOptions } from '@tessera/client-core';
 import { AbortedError, DeadlineExceededError, InvalidArgumentError } from '@tessera/client-core/errors';
-import { CALL_RULES, checkOptions, notOptions, type Rules } from '@tessera/client-core/option-check';
+import { CALL_RULES, checkOptions, notOptions, oneOf, type Rules, show } from '@tessera/client-core/option-check';
 import type { Clock } from '@tessera/env';
 import type { Column } from './column.ts';
 import type { ColumnName, Columns, Row } from './definition.ts';
@@ -21,10 +21,15 @@ export interface TableWriteOptions<R = false> extends CallOptions {
 /** Options of `table.upsert()`. */
 export interface UpsertOptions<R = false> extends TableWriteOptions<R> {
   /**
-   * The name or the columns of the unique index that identifies the row to replace, which keeps its primary key.
+   * The name or the columns of the unique index that identifies the row to update, which keeps its primary key.
    * Default: the primary key.
    */
   readonly onConflict?: string | readonly string[] | undefined;
+  /**
+   * What happens to the columns of an existing row that the new row omits: `keep` leaves their stored values, and `reset`
+   * sets them to their defaults or null. Default: `keep` with `onConflict`, and otherwise `reset`.
+   */
+  readonly omitted?: 'keep' | 'reset' | undefined;
 }
 
 /** A row with the columns that `R` selects. */
@@ -33,7 +38,7 @@ export type Returned<C extends Columns, R> = R extends readonly (infer N extends
   : Row<C>;
 
 export const WRITE_RULES = { ...CALL_RULES, returning: true } as const;
-export const UPSERT_RULES = { ...WRITE_RULES, onConflict: true } as const;
+export const UPSERT_RULES = { ...WRITE_RULES, onConflict: true, omitted: oneOf('keep', 'reset') } as const;
 const NONE = {};
 
 /** Returns the checked options. `checkCall` has already judged a value that is not an object. */
@@ -53,7 +58,7 @@ export function optionsOf<O extends object>(
 export function returnedNames(layout: Layout, returning: unknown = false): readonly string[] | undefined | false {
   if (typeof returning === 'boolean') return returning && undefined;
   if (Array.isArray(returning)) return returning.map((name) => layout.column(name).name);
-  throw new InvalidArgumentError(`returning must be true or an array of column names, not ${String(returning)}`);
+  throw new InvalidArgumentError(`returning must be true or an array of column names, not ${show(returning)}`);
 }
 
 export function columnsNamed(layout: Layout, names: readonly string[] | undefined): Column[] | undefined {

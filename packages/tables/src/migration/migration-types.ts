@@ -5,10 +5,10 @@ import type {
   Columns,
   ColumnType,
   Generator,
+  InputOf,
   PrimaryKey,
   TableDefinition,
   TableTtl,
-  ValueOf,
 } from '../definition/definition.ts';
 
 /** A row as a migration sees it. Its columns change from step to step, so annotate a callback to give them types. */
@@ -95,7 +95,7 @@ export interface Migrator<Tx = Transaction> {
     table: string,
     column: string,
     type: T,
-    options?: BackfillOptions<ValueOf<T>>,
+    options?: BackfillOptions<InputOf<T>>,
   ): Promise<void>;
   /** Fills the nulls of a column, and rejects null from then on. */
   makeRequired(table: string, column: string, options?: BackfillOptions): Promise<void>;
@@ -108,8 +108,8 @@ export interface Migrator<Tx = Transaction> {
     table: string,
     column: string,
     type: T,
-    convert?: (value: MigrationRow, row: MigrationRow) => ValueOf<T> | Promise<ValueOf<T>>,
-    options?: ChangeColumnOptions<ValueOf<T>>,
+    convert?: (value: MigrationRow, row: MigrationRow) => InputOf<T> | Promise<InputOf<T>>,
+    options?: ChangeColumnOptions<InputOf<T>>,
   ): Promise<void>;
   /**
    * Updates every row, including those that are inserted before the step's last wait. `change` returns the changes as for

@@ -4,6 +4,7 @@ import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { writeRow } from '@tessera/datum';
 import {
   checkColumnName,
+  checkCount,
   checkNotRewriting,
   existing,
   makeNullable,
@@ -42,7 +43,10 @@ export function addPlainColumn(before: StoredTable, name: string, type: string):
 function adoptColumn(table: StoredTable, name: string, type: string): { table: StoredTable; column?: StoredColumn } {
   checkColumnName(name);
   const other = findNamed(table.columns, name);
-  if (other === undefined) return { table };
+  if (other === undefined) {
+    checkCount(table.name, 'columns', table.columns.length + 1);
+    return { table };
+  }
   if (other.name === name && isSameKind(other.type, type)) {
     const { isRetired: _, ...column } = other;
     return { table: replaceColumn(table, column), column };

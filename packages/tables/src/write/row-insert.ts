@@ -9,8 +9,9 @@ import { SNAPSHOT } from '../catalog/table-client.ts';
 import { runWrite, type TableContext, timeOf } from '../catalog/table-context.ts';
 import type { Column } from '../definition/column.ts';
 import type { Index } from '../definition/index-entry.ts';
-import { type Assignments, type Layout, type PlainRow, sizeBytesOf } from '../definition/layout.ts';
+import { type Assignments, type Layout, type Omitted, type PlainRow, sizeBytesOf } from '../definition/layout.ts';
 import { findNamed } from '../definition/stored-table.ts';
+import type { UpsertOptions } from '../definition/table-options.ts';
 import { duplicate, REVISIT, type RowChange, readRowsAhead, type WriteResult, writeRows } from './row-writer.ts';
 import { findOwners, uniqueKeyOf } from './unique-scan.ts';
 
@@ -26,22 +27,32 @@ export class NewRows {
   readonly #numbered = new Set<Assignments>();
   /** The unique index by which an upsert finds the rows to replace, instead of the primary key. */
   readonly #target: Index | undefined;
-  /** With a target, the generated columns that each row has omitted. A row that is replaced keeps their values. */
-  readonly #omitted: Map<Assignments, readonly Column[]> | undefined;
+  /** What each row assigns to an existing one, if that is less than what it assigns to a new one. */
+  readonly #updates = new Map<Assignments, Assignments>();
+  /** For each row that cannot be a new one, a required column that it omits. */
+  readonly #missing = new Map<Assignments, Column>();
   /** Resolves when the numbered rows have their ids. */
   #numbering: Promise<void> | undefined;
   #firstId = 0n;
 
   /** Throws InvalidArgumentError. */
-  constructor(context: TableContext, rows: readonly PlainRow[], mustBeNew: boolean, onConflict?: unknown) {
+  constructor(context: TableContext, rows: readonly PlainRow[], mustBeNew: boolean, options: UpsertOptions<unknown>) {
     const layout = context.live.cachedLayout;
+    const { onConflict, omitted: rule = onConflict === undefined ? 'reset' : 'keep' } = options;
     this.#context = context;
     this.#mustBeNew = mustBeNew;
-    this.#rows = Array.from(rows, (row) => layout.parseRow(row));
     this.#target = onConflict === undefined ? undefined : targetOf(context, onConflict);
-    const omitted = ({ values }: Assignments): Column[] =>
-      [...layout.generators.keys()].filter(({ place }) => values[place] === undefined);
-    this.#omitted = this.#target && new Map(this.#rows.map((row) => [row, omitted(row)]));
+    this.#rows = Array.from(rows, (given) => {
+      const omitted: Omitted | undefined = rule === 'keep' ? { columns: [] } : undefined;
+      const row = layout.parseRow(given, omitted);
+      if (omitted?.required !== undefined) this.#missing.set(row, omitted.required);
+      if (this.#target === undefined && !omitted?.columns.length) return row;
+      // Generated values are not assigned yet, so an existing row keeps them under either rule.
+      const values = [...row.values];
+      for (const { place } of [...layout.primary, ...(omitted?.columns ?? [])]) values[place] = undefined;
+      this.#updates.set(row, { layout, values });
+      return row;
+    });
     for (const [column, generator] of layout.generators) {
       for (const row of this.#rows) {
         const value = row.values[column.place];
@@ -53,8 +64,9 @@ export class NewRows {
     }
   }
 
+  /** What the call may assign, to new and to existing rows. */
   get assignments(): readonly Assignments[] {
-    return this.#rows;
+    return this.#updates.size === 0 ? this.#rows : [...this.#rows, ...this.#updates.values()];
   }
 
   get sizeBytes(): number {
@@ -130,11 +142,11 @@ export class NewRows {
     const outcomes = this.#rows.map((row) => {
       const after = layout.completed(undefined, layout.assign(undefined, row));
       const handle = layout.handleOf(after);
-      txn.putOwned(layout.rowKey(handle), layout.rowValue(after), true);
+      txn.putOwned(layout.checkedKey(layout.rowKey(handle)), layout.rowValue(after), true);
       if (layout.tracking !== undefined) txn.putOwned(concatBytes(layout.tracking.prefix, handle), REVISIT, false);
       for (const index of indexes) {
         const { key, value } = layout.entryOf(index, handle, after);
-        txn.putOwned(key, value, index.isUnique);
+        txn.putOwned(layout.checkedKey(key, index), value, index.isUnique);
       }
       return { before: undefined, after, wasExpired: false };
     });
@@ -186,9 +198,8 @@ export class NewRows {
         if (key !== undefined) owners.set(key, insert.handle);
         return insert;
       }
-      const values = [...row.values];
-      for (const { place } of [...row.layout.primary, ...(this.#omitted?.get(row) ?? [])]) values[place] = undefined;
-      return { handle, after: (current: Layout, before) => before && current.assign(before, { ...row, values }) };
+      const update = this.#updates.get(row) ?? row;
+      return { handle, after: (current: Layout, before) => before && current.assign(before, update) };
     });
   }
 
@@ -201,11 +212,16 @@ export class NewRows {
       handle,
       uniqueKeys: indexes?.map((index) => row.layout.entryOf(index, handle, fresh).key),
       after: (layout, before) => {
-        if (before === undefined) return layout === row.layout ? fresh : layout.assign(undefined, row);
+        if (before === undefined) {
+          const missing = this.#missing.get(row);
+          if (missing === undefined) return layout === row.layout ? fresh : layout.assign(undefined, row);
+          throw new InvalidArgumentError(
+            `table ${layout.name}: column ${missing.name} is missing, and a new row requires it`,
+          );
+        }
         if (this.#numbered.has(row)) throw ID_TAKEN;
-        const values = layout.assign(before, row);
-        if (mustBeNew) throw duplicate(layout, layout.primary, values);
-        return values;
+        if (mustBeNew) throw duplicate(layout, layout.primary, layout.assign(before, row));
+        return layout.assign(before, this.#updates.get(row) ?? row);
       },
     };
   }

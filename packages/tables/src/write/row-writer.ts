@@ -227,6 +227,7 @@ function stageRows(
     const changed = change.after(layout, visible);
     if (changed === SKIP) return SKIPPED;
     const after = changed && layout.completed(visible, changed);
+    if (before === undefined && after !== undefined) layout.checkedKey(key);
     state.set(key, after && layout.rowValue(after));
     const { tracking } = layout;
     if (tracking !== undefined && after !== undefined && (visible === undefined || tracking.includesUpdates)) {
@@ -235,6 +236,7 @@ function stageRows(
     for (const index of layout.indexes) {
       const removed = before && layout.entryOf(index, handle, before);
       const added = after && index.state !== 'deleting' ? layout.entryOf(index, handle, after) : undefined;
+      if (added !== undefined && added.key.length !== removed?.key.length) layout.checkedKey(added.key, index);
       // An unchanged entry is written too if the backfill may not have reached it, or if the transaction is
       // pessimistic: it changes the newest row, whose entry may be missing from the snapshot that its queries read.
       const isNeeded = index.state !== 'public' || state.isPessimistic || !areEqual(removed, added);
