@@ -131,3 +131,14 @@ scenario('filter: no method takes plain operators, and neither does the result o
   await assert.rejects(migrated, /is not a valid int/);
   assert.deepEqual(await users.all(), before);
 });
+
+scenario('filter: a query with a long list of keys follows the earlier calls on its rows', async (db) => {
+  const orders = await db.table({ name: 'orders', columns: { id: 'int', state: 'text' }, primaryKey: 'id' });
+  const ids = Array.from({ length: 2500 }, (_, id) => id);
+  const chosen = orders.filter({ id: op.in(ids) });
+  const [, updated] = await Promise.all([
+    orders.insert(ids.map((id) => ({ id, state: 'new' }))),
+    chosen.patch({ state: 'paid' }),
+  ]);
+  assert.deepEqual([updated, (await chosen.explain()).access], [ids.length, 'primary key']);
+});

@@ -20,7 +20,7 @@ import type { Index } from '../definition/index-entry.ts';
 import type { Layout, Values } from '../definition/layout.ts';
 import { orderedInt, rangeOfPrefix } from '../definition/table-keys.ts';
 
-/** `in` lists multiply the number of ranges. Beyond this limit, further columns are checked only on the rows. */
+/** `in` lists multiply the number of ranges. One list may have any length, and beyond this limit further lists are checked only on the rows. */
 export const RANGES_MAX = 1000;
 /** A merge reads up to `limit` rows from each range. With more ranges, a top-N sort in the stores is cheaper. */
 const MERGED_MAX = 32;
@@ -134,7 +134,7 @@ function pathOf(layout: Layout, index: Index | undefined, bounds: AllBounds, que
   let hasNull = false;
   for (const { place } of restrictable) {
     const equal = bounds[place]?.equal;
-    if (equal === undefined || equal.length * ranges > RANGES_MAX) break;
+    if (equal === undefined || (ranges > 1 && equal.length > 1 && equal.length * ranges > RANGES_MAX)) break;
     ranges *= equal.length;
     hasNull ||= equal === NULL_ONLY;
     equalities++;
