@@ -557,7 +557,14 @@ export async function listTables(
   prefix = '',
 ): Promise<TableInfo[]> {
   const checked = optionsOf('tables', options, CALL_RULES, USE_LIMITS);
-  return (await limited(txn.env.clock, 'tables', checked, (limits) => storedTables(client, limits, prefix))).map(
-    infoOf,
-  );
+  const tables = await limited(txn.env.clock, 'tables', checked, (limits) => storedTables(client, limits, prefix));
+  return tables.flatMap((table) => {
+    try {
+      return infoOf(table);
+    } catch (error) {
+      // What the user of one namespace has stored must not fail the list of all tables.
+      if (prefix !== '' || !table.name.includes('/')) throw error;
+      return [];
+    }
+  });
 }

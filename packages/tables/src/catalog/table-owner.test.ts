@@ -45,6 +45,12 @@ tableTest('table owner: a definition with an ID outside its namespace is neither
       ['bank/users', 'users'],
     );
   }
+  await copy(client, 'users', 'trial/users', {
+    id: tableBlockOf('trial') + 1,
+    columns: [{ type: 'none' }],
+    indexes: 1,
+  });
+  assert.equal((await client.tables()).length, 2);
   await client.transaction((txn) => txn.put(keyOf('trial/users'), 'no JSON'));
   assert.equal((await client.tables()).length, 2);
 });
