@@ -667,9 +667,7 @@ export const GUARDS: readonly Guard[] = [
     name: 'migration-entry-repeated',
     what: 'a batch begins with the last entry of the previous one',
     scenario: 'migrations',
-    edits: [
-      ['next = «successor(pair.key)»;\n    try {\n      await walk', 'count === 0 ? successor(pair.key) : pair.key'],
-    ],
+    edits: [['next = «successor(pair.key)»;\n    if (skips', 'count === 0 ? successor(pair.key) : pair.key']],
   },
   {
     name: 'migration-ends-early',
@@ -678,10 +676,15 @@ export const GUARDS: readonly Guard[] = [
     edits: [['«count === pairs.length && count < limit» &&', 'count < limit']],
   },
   {
-    name: 'migration-copy-unlocked',
+    name: 'migration-copy-unchecked',
     what: 'a step that copies an entry misses a concurrent change of it',
     scenario: 'migrations',
-    edits: [['«await txn.lockKeys(pairs.slice(0, count).map(({ key }) => key))»', 'undefined']],
+    edits: [
+      [
+        'for await (const pair of «txn».scan({ start: keyOf(first), end, limit }))',
+        'txn.readView(walk.range).snapshot.recordedBy(undefined)',
+      ],
+    ],
   },
   {
     name: 'migration-insert-missed',

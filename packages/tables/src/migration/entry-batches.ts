@@ -50,7 +50,10 @@ async function entryRange<Tx>(txn: Transaction, { prefix, range }: EntryWalk<Tx>
   return undefined;
 }
 
-/** Visits the next entries. Each further `attempt` visits half as many. Throws RewriteFailure. */
+/**
+ * Visits the next entries. Each further `attempt` visits half as many. `txn` is serializable, so a callback that only
+ * copies an entry misses no concurrent change of it. Throws RewriteFailure.
+ */
 export async function visitBatch<Tx>(
   { core, env }: TxnContext,
   txn: Transaction,
@@ -102,8 +105,6 @@ export async function visitBatch<Tx>(
     visited.push(pair.key);
     if (env.clock.monotonicMs() >= endMs) break;
   }
-  // A callback that only copies an entry must not miss a concurrent change of it.
-  await txn.lockKeys(visited);
   if (markers !== undefined) {
     // What the callback itself creates is already up to date.
     const keys = [...visited, ...txn.writesIn(walk.range).map(({ key }) => key)];
