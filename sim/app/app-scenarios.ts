@@ -56,7 +56,8 @@ export const APP_SCENARIOS = {
   },
   ranges: {
     ...APPLICATION,
-    about: 'deletions, imports and flashbacks of a range, while transactions commit, stall and crash across its border',
+    about:
+      'deletions, drops, imports, flashbacks and restores, while transactions commit, stall and crash across their borders',
     isDrawn: false,
     parts: ['ranges'],
     stores: [3, 3],

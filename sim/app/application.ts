@@ -5,6 +5,7 @@ import { CheckFailure } from '../checks/check-failure.ts';
 import type { Load } from '../runner/load.ts';
 import type { PlannedRun } from '../runner/planned-run.ts';
 import type { AppPart, Scenario } from '../scenarios/scenario.ts';
+import type { SharedPlace } from '../world/shared-place.ts';
 import { AppProcess, type Site, type Stalls } from './app-process.ts';
 import { BULK_DRIVER, RAW_DRIVER } from './client-drivers.ts';
 import { Counters } from './counters.ts';
@@ -22,6 +23,7 @@ import { LAYOUT, type Part, type SplitKey } from './part.ts';
 import { Queues } from './queues.ts';
 import { RangeCommands } from './range-commands.ts';
 import { ENTRY_SLOTS, Slots, TABLE_SLOTS } from './slots.ts';
+import { TableDrops } from './table-drops.ts';
 
 /** The share of the calls before which a process is killed, closed or stalled. */
 const DISTURBED_SHARE = 0.015;
@@ -41,7 +43,7 @@ const COLLECTOR: Part = {
   splitKey: () => ({ key: LAYOUT.data.key(['m']), isRaw: false }),
 };
 
-function partsOf(name: AppPart, { load, ages, parts }: Scenario): Part[] {
+function partsOf(name: AppPart, { load, ages, parts }: Scenario, place: SharedPlace | undefined): Part[] {
   const hasTables = load === 'application';
   // These parts use new keys in every operation, and the check of aging needs a bounded set.
   const unlessAging = (part: Part): Part[] => (ages === true ? [] : [part]);
@@ -56,7 +58,10 @@ function partsOf(name: AppPart, { load, ages, parts }: Scenario): Part[] {
       return [new Imports()];
     case 'ranges':
       // A flashback holds GC back until it has been finished.
-      return [new RangeCommands(load === 'application' && parts?.includes('gc') !== true)];
+      return [
+        new RangeCommands(load === 'application' && parts?.includes('gc') !== true, place),
+        ...(hasTables ? unlessAging(new TableDrops()) : []),
+      ];
     case 'slots':
       return [ENTRY_SLOTS, ...(hasTables ? [TABLE_SLOTS] : [])].map((kind) => new Slots(kind));
     case 'counters':
@@ -85,11 +90,11 @@ export class Application implements Load {
   readonly #stalls: Stalls = { longUntilMs: 0 };
   #isCalm = false;
 
-  constructor(run: PlannedRun, site: Site) {
+  constructor(run: PlannedRun, site: Site, place?: SharedPlace) {
     const { parts = [] } = run.scenario;
     this.#run = run;
     this.#site = site;
-    this.#parts = parts.map((name) => partsOf(name, run.scenario));
+    this.#parts = parts.map((name) => partsOf(name, run.scenario, place));
     this.#busy = new Map(this.#parts.flat().map((part) => [part, new Set()]));
   }
 

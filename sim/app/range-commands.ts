@@ -1,5 +1,5 @@
 /**
- * Deletes, imports and reverts one range, while transactions commit, stall and crash across its border.
+ * Deletes, imports, reverts and restores one range, while transactions commit, stall and crash across its border.
  *
  * Every transaction reads the keys of the range, and writes them all again with their *origin*: the name of the command
  * that produced them. It also writes a receipt before and after the range. If commands and transactions have one order:
@@ -9,17 +9,20 @@
  * - a transaction has both receipts if it was acknowledged, none if it failed, and never only one.
  */
 import { addAbortListener } from 'node:events';
-import { BackupError, flashback, PairLoader } from '@tessera/backup';
-import { describeError, type Prng, prefixRange, utf8 } from '@tessera/base';
+import { BackupError, backup, flashback, PairLoader, restore } from '@tessera/backup';
+import { describeError, type KeyRange, must, type Prng, prefixRange, utf8 } from '@tessera/base';
 import { TransactionAbortedError, UndeterminedError } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { coreOf } from '@tessera/client/testing/internals';
 import { RANGE_DELETED } from '@tessera/codec/error-texts';
+import { openStorage, storageOf } from '@tessera/external-storage';
 import { commit, prewrite } from '../../tests/support/manual-transaction.ts';
 import { shuffled } from '../txn/deadlocks.ts';
 import { textOf } from '../txn/styles.ts';
+import type { SharedPlace } from '../world/shared-place.ts';
 import type { AppProcess } from './app-process.ts';
 import { CLIENT_PREFIX, expect, expectEqual, type Part, type SplitKey } from './part.ts';
+import { Receipts } from './receipts.ts';
 
 const PREFIX = `${CLIENT_PREFIX}ranges/`;
 const INSIDE = `${PREFIX}m/`;
@@ -27,12 +30,11 @@ const KEYS = ['0', '1', '2', '3'].map((key) => INSIDE + key);
 /** An import that is faster than the shortest lease cannot have lost its fence between two regions. */
 const UNINTERRUPTED_MS = 2500;
 
-const receiptsOf = (id: number): [string, string] => [`${PREFIX}a/${id}`, `${PREFIX}z/${id}`];
-
 type Command =
   | { readonly kind: 'delete' }
   | { readonly kind: 'import'; readonly origin: string; readonly sinceMs: number; isInterrupted: boolean }
-  | { readonly kind: 'flashback'; readonly origin: string; readonly version: bigint };
+  | { readonly kind: 'flashback'; readonly origin: string; readonly version: bigint }
+  | { readonly kind: 'restore'; readonly origin: string; readonly path: string };
 
 interface Observation {
   readonly settled: { readonly origin: string } | undefined;
@@ -48,9 +50,12 @@ export class RangeCommands implements Part {
   /** The origin that the last command has left, or undefined while it is changing. That of a deletion is empty. */
   #settled: { readonly origin: string } | undefined = { origin: '' };
   #interruptions = 0;
-  readonly #outcomes = new Map<number, 'committed' | 'failed' | 'unknown'>();
+  readonly #receipts = new Receipts(PREFIX);
+  readonly #place: SharedPlace | undefined;
 
-  constructor(hasFlashbacks: boolean) {
+  /** Without a `place` for backups, nothing is restored. */
+  constructor(hasFlashbacks: boolean, place: SharedPlace | undefined) {
+    this.#place = place;
     this.#hasFlashbacks = hasFlashbacks;
   }
 
@@ -111,20 +116,14 @@ export class RangeCommands implements Part {
     return { settled: undefined, interruptions: Number.NaN };
   }
 
-  async #write(app: AppProcess, prng: Prng, newOrigin?: string): Promise<void> {
-    const id = this.#outcomes.size;
-    this.#outcomes.set(id, 'unknown');
-    const changesOf = (origin: string): (readonly [string, string])[] => [
-      ...KEYS.map((key) => [key, `${newOrigin ?? origin}/${id}`.padEnd(prng.pick([10, 300]))] as const),
-      ...receiptsOf(id).map((key) => [key, 'receipt'] as const),
-    ];
-    try {
-      await (prng.chance(0.4) ? this.#commitAndCrash(app, prng, changesOf) : this.#commit(app, prng, changesOf));
-      this.#outcomes.set(id, 'committed');
-    } catch (error) {
-      if (!(error instanceof UndeterminedError)) this.#outcomes.set(id, 'failed');
-      throw error;
-    }
+  #write(app: AppProcess, prng: Prng, newOrigin?: string): Promise<void> {
+    return this.#receipts.issue((id, receipts) => {
+      const changesOf = (origin: string): (readonly [string, string])[] => [
+        ...KEYS.map((key) => [key, `${newOrigin ?? origin}/${id}`.padEnd(prng.pick([10, 300]))] as const),
+        ...receipts,
+      ];
+      return prng.chance(0.4) ? this.#commitAndCrash(app, prng, changesOf) : this.#commit(app, prng, changesOf);
+    });
   }
 
   async #commit(
@@ -187,10 +186,20 @@ export class RangeCommands implements Part {
     const name = `${prng.u32()}`;
     // Without a known origin, as after a failed plan, only a deletion or an import gives a known one.
     const origin = this.#settled?.origin;
-    if (!this.#hasFlashbacks || origin === undefined || prng.chance(0.6))
+    if (!this.#hasFlashbacks || origin === undefined || prng.chance(0.5))
       return prng.chance(0.5)
         ? { kind: 'delete' }
         : { kind: 'import', origin: `import-${name}`, sinceMs: app.nowMs, isInterrupted: false };
+    if (this.#place !== undefined && prng.chance(0.5)) {
+      const path = this.#place.pathOf(`backup-${name}`);
+      await backup(app.client, {
+        ...this.#locationOf(app, path),
+        random: app.env.random,
+        raw: false,
+        range: rangeOf(app),
+      });
+      return { kind: 'restore', origin, path };
+    }
     const version = await app.client.pd.getTimestamp();
     this.#settled = undefined;
     await app.attempt(() => this.#write(app, prng, `mistake-${name}`));
@@ -211,7 +220,18 @@ export class RangeCommands implements Part {
       await loader.load(pairs).finally(() => loader.close());
       return command.origin;
     }
-    const range = prefixRange(keyLayoutOf(client).withPrefix(utf8(INSIDE), false));
+    const range = rangeOf(app);
+    if (command.kind === 'restore') {
+      await client.deleteRange(INSIDE, `${PREFIX}m0`);
+      try {
+        await restore(client, this.#locationOf(app, command.path));
+        return command.origin;
+      } catch (error) {
+        // A transaction has written the range since its deletion.
+        if (!(error instanceof BackupError) || !error.message.includes('--allow-non-empty')) throw error;
+        return await this.#run(app, (this.#pending = { kind: 'delete' }), prng);
+      }
+    }
     try {
       await flashback(client, { version: command.version, range, waitLimitMs });
       return command.origin;
@@ -222,25 +242,25 @@ export class RangeCommands implements Part {
     }
   }
 
+  #locationOf({ env, process }: AppProcess, path: string): Parameters<typeof restore>[1] {
+    const disk = must(this.#place, 'a backup has a place').seenBy(env.disk, process);
+    return { place: storageOf(path), storage: openStorage({ disk, clock: env.clock }, storageOf(path)) };
+  }
+
   async finish(app: AppProcess, prng: Prng): Promise<boolean> {
     if (this.#pending !== undefined) await this.#operate(app, prng);
     await this.#check(app, prng);
-    const snapshot = await app.client.snapshot();
-    const receipts = await snapshot.batchGet([...this.#outcomes.keys()].flatMap(receiptsOf));
-    for (const [id, outcome] of this.#outcomes) {
-      const found = receipts.slice(2 * id, 2 * id + 2).filter((value) => value !== undefined).length;
-      const allowed = { committed: [2], failed: [0], unknown: [0, 2] }[outcome];
-      expect(
-        allowed.includes(found),
-        `transaction ${id} across the range is ${outcome}, and has ${found} of 2 receipts`,
-      );
-    }
+    await this.#receipts.check(app);
     return true;
   }
 
   splitKey(prng: Prng): SplitKey {
     return { key: utf8(prng.pick([...KEYS, INSIDE, `${PREFIX}z/`])), isRaw: false };
   }
+}
+
+function rangeOf({ client }: AppProcess): KeyRange {
+  return prefixRange(keyLayoutOf(client).withPrefix(utf8(INSIDE), false));
 }
 
 /** A prewrite alone commits nothing. */

@@ -93,7 +93,7 @@ export class ProductCluster extends Simulation<ProductStore> {
   constructor(options: DrawnRun) {
     super(options, othersOf(options));
     const { setup, scenario, scheduler } = this;
-    this.#place = scenario.load === 'logs' ? new SharedPlace() : undefined;
+    this.#place = scenario.load === 'logs' || scenario.load === 'application' ? new SharedPlace() : undefined;
     const collects = scenario.load === 'collector' || scenario.parts?.includes('gc') === true;
     // Each store runs its compaction filter independently. Raw versions are collected only in that way.
     if (collects && (this.#storeChanges['gc.enable-compaction-filter'] === true || scenario.apiVersion === 2))
@@ -183,7 +183,11 @@ export class ProductCluster extends Simulation<ProductStore> {
     else if (load === 'caches') this.#workload = this.#caches = new Caches(this.#client, this.causes);
     else if (load !== 'application') this.#workload = this.#bringTransactions(endpoints);
     if (this.scenario.parts?.length) {
-      this.#application = new Application(this, new ClusterSite(this.#internet, this.scenario, this.#features));
+      this.#application = new Application(
+        this,
+        new ClusterSite(this.#internet, this.scenario, this.#features),
+        this.#place,
+      );
       this.#workload = this.#workload === undefined ? this.#application : together(this.#workload, this.#application);
     }
     await this.rest('the cluster does not begin');

@@ -6,6 +6,7 @@ import { EMPTY_BYTES, fromUtf8, must, prefixRange, utf8 } from '@tessera/base';
 import { type Client, SnapshotTooOldError, TransactionAbortedError } from '@tessera/client';
 import { clockOf } from '@tessera/client/extension';
 import { PARTS } from '@tessera/client/testing/internals';
+import { RangeFence } from '@tessera/client-core/testing';
 import { encodeBytes } from '@tessera/codec';
 import { sleep } from '@tessera/env';
 import { Op } from '@tessera/proto/kvrpcpb';
@@ -269,6 +270,39 @@ test('range fence: a restore notices a write to its empty target after the check
     resume();
     await refusal;
     assert.deepEqual(await read(target), ['own', undefined]);
+  }));
+
+test('range fence: a reader sees a restore wholly or not at all, unless it has chosen an earlier timestamp', () =>
+  simulate(async (simulation, open) => {
+    const source = (await open('V1')).client();
+    await put(source, INSIDE, 'new');
+    const place = simulation.newLocation('full');
+    await backup(source, place);
+    const target = (await open('V1')).client();
+    await simulation.sleep(1000);
+    const begun = await target.snapshot();
+    assert.equal(await begun.get('m/1'), undefined);
+    await restore(target, place);
+    await assert.rejects(begun.get('m/2'), SnapshotTooOldError);
+    assert.equal(textOf(await (await target.snapshot(begun.ts)).get('m/2')), 'new');
+  }));
+
+test('range fence: an interrupted drop blocks no scan', (t) =>
+  simulate(async (simulation, open) => {
+    const cluster = await open('V1', undefined, 1);
+    const table = await cluster.client().table({ name: 'rows', columns: { id: 'int' }, primaryKey: 'id' });
+    await table.insert({ id: 1 });
+    const { promise: hasBegun, resolve } = Promise.withResolvers<void>();
+    const { complete } = RangeFence.prototype;
+    t.mock
+      .method(RangeFence.prototype, 'complete', complete)
+      .mock.mockImplementationOnce(() => new Promise(() => resolve()));
+    void table.drop();
+    await hasBegun;
+    await cluster.crash();
+    await simulation.sleep(15_000);
+    await Array.fromAsync((await cluster.client().snapshot()).scan());
+    assert.deepEqual(await cluster.client().tables(), []);
   }));
 
 test('range fence: it outlasts a power loss, and an operator can release what cannot be finished', (t) =>

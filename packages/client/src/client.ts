@@ -407,7 +407,8 @@ export class Client {
     if (ts !== undefined) await context.checkIssued('snapshot', ts, options);
     const readTs =
       ts ?? context.tryTimestamp(options) ?? (await context.timestamp(context.operation('snapshot', options)));
-    return new Snapshot(context, readTs, extraOf(options), readingOf(options), ts === undefined ? MOVABLE : undefined);
+    if (ts === undefined) return new Snapshot(context, readTs, extraOf(options), readingOf(options), MOVABLE);
+    return new Snapshot(context, ts, { ...extraOf(options), readsHistory: true }, readingOf(options));
   }
 
   /** Opens an existing table with its stored definition, for migrations and tools. Opening it writes nothing. */

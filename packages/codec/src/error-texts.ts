@@ -68,7 +68,7 @@ export function beforeHistory(ts: bigint, startTs: bigint): string {
   return `the database was restored or copied without its earlier history: read at ${ts}, history begins at ${startTs}`;
 }
 
-export const RANGE_DELETED = new ErrorText('a range deletion has destroyed the versions of these keys');
+export const RANGE_DELETED = new ErrorText('a range deletion or a restore has replaced the versions of these keys');
 
 export function beforeDeletion(ts: bigint, deletionTs: bigint): string {
   return `${RANGE_DELETED.text} and their earlier history: read at ${ts}, history begins at ${deletionTs}`;

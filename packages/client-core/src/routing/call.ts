@@ -29,7 +29,7 @@ export type Open<Init> = Omit<Init, 'context'> & RegionRequest;
 /** Additional fields of the request context. Without them, the region's shared context is sent unchanged. */
 export type ContextExtra = Pick<
   kvrpcpb.ContextInit,
-  'priority' | 'isolationLevel' | 'notFillCache' | 'resolvedLocks' | 'committedLocks' | 'rangeFence'
+  'priority' | 'isolationLevel' | 'notFillCache' | 'resolvedLocks' | 'committedLocks' | 'rangeFence' | 'readsHistory'
 >;
 
 /** The replica that a read tries first. After any failure, the next attempt is an ordinary read at the leader. */

@@ -3,3 +3,4 @@ export { RegionCall } from '../routing/call.ts';
 export { ReadSet } from '../txn/read-set.ts';
 export { ReadValidator } from '../txn/read-validator.ts';
 export { Transaction } from '../txn/transaction.ts';
+export { RangeFence } from '../txn/range-fence.ts';

@@ -12,10 +12,12 @@ import type { TxnContext } from './txn-context.ts';
 
 export interface DeleteRangeOptions extends CallOptions {
   /**
-   * Makes the range unreachable. It runs when the deletion is certain to be ordered, and again if it must be repeated.
+   * Removes what refers to the range. It runs when the deletion is certain to be ordered, and again if it must be repeated.
    * Its time does not count towards the timeout.
    */
   readonly prepare?: (() => Promise<unknown>) | undefined;
+  /** Whether no application can reach the keys after `prepare`, as those of a dropped table. */
+  readonly isGarbage?: boolean;
 }
 
 /** Without fences, an unreachable range is deleted by transactions of this many keys. */
@@ -34,11 +36,12 @@ export function deleteRange(context: TxnContext, range: StoreRange, options: Del
 }
 
 async function run(context: TxnContext, range: StoreRange, options: DeleteRangeOptions): Promise<void> {
-  const { prepare, ...limits } = options;
+  const { prepare, isGarbage, ...limits } = options;
   let operation = context.operation('deleteRange', limits);
   if (!isBeforeEnd(range.start, range.end)) return;
   const request = {
     command: RangeCommand.Deletion,
+    isGarbage,
     ranges: [{ startKey: range.start, endKey: range.end }],
     operation: () => (prepare === undefined ? operation : context.operation('deleteRange', limits)),
   };
@@ -55,7 +58,7 @@ async function run(context: TxnContext, range: StoreRange, options: DeleteRangeO
       await prepare?.();
       return await deleteKeys(context, range, limits, prepare === undefined ? undefined : BATCH_KEYS);
     }
-    if (!hasChanged && !(error instanceof UndeterminedError)) throw error;
+    if (isGarbage === true || (!hasChanged && !(error instanceof UndeterminedError))) throw error;
     const text = 'the range may be partly deleted, and is then unavailable until you repeat the call';
     throw new UndeterminedError(`deleteRange: ${text} (${describeError(error)})`, { cause: error });
   }

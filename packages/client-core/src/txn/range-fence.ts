@@ -44,6 +44,8 @@ export interface FenceRequest {
   readonly command: RangeCommand;
   /** Ranges of store keys, none of which is empty. */
   readonly ranges: readonly KeyRange[];
+  /** Whether no application can reach the keys when they are changed, so that an interruption needs no repetition. */
+  readonly isGarbage?: boolean | undefined;
   /** Returns the limits of one step, or of one wait for transactions and other commands. */
   operation(): Operation;
 }
@@ -234,15 +236,16 @@ export class RangeFence {
   }
 
   #step(kind: RangeFenceStep_Kind, leaseTs: bigint): RangeFenceStepInit {
-    const { command, ranges } = this.#request;
-    return { kind, ownerTs: this.ownerTs, command, ranges, leaseTs, changeTs: this.#changeTs };
+    const { command, ranges, isGarbage } = this.#request;
+    return { kind, ownerTs: this.ownerTs, command, ranges, isGarbage, leaseTs, changeTs: this.#changeTs };
   }
 
   #renewLater(): void {
     const { background, router } = this.#context;
     if (this.#isReleased || background.closed) return;
     const renew = async (): Promise<void> => {
-      const kind = this.#hasChanged && this.#request.command !== RangeCommand.Import ? Persist : Renew;
+      const { command, isGarbage = false } = this.#request;
+      const kind = this.#hasChanged && command !== RangeCommand.Import && !isGarbage ? Persist : Renew;
       await this.#extend(kind).finally(() => this.#renewLater());
     };
     this.#timer = router.backoffs.setTimer(this.#leaseMs / 4, () => void background.run('renew a fence', renew));

@@ -5259,6 +5259,7 @@ export interface ContextInit {
   readonly traceControlFlags?: number | undefined;
   readonly rangeFence?: metapb.RangeFenceStepInit | undefined;
   readonly passesRangeFences?: boolean | undefined;
+  readonly readsHistory?: boolean | undefined;
 }
 
 export class Context {
@@ -5299,6 +5300,7 @@ export class Context {
   declare traceControlFlags: number;
   declare rangeFence: metapb.RangeFenceStep | undefined;
   declare passesRangeFences: boolean;
+  declare readsHistory: boolean;
 
   constructor() {
     this.regionId = 0;
@@ -5337,6 +5339,7 @@ export class Context {
     this.traceControlFlags = 0;
     this.rangeFence = undefined;
     this.passesRangeFences = false;
+    this.readsHistory = false;
   }
 
   static merge(m: Context, r: Reader): Context {
@@ -5396,6 +5399,7 @@ export class Context {
         case 37: { if (tag !== 296) break; m.traceControlFlags = r.uint64Saturating(); continue; }
         case 10001: { if (tag !== 80010) break; const outer = r.enter(); m.rangeFence = metapb.RangeFenceStep.merge(m.rangeFence ?? new metapb.RangeFenceStep(), r); r.leave(outer); continue; }
         case 10002: { if (tag !== 80016) break; m.passesRangeFences = r.bool(); continue; }
+        case 10003: { if (tag !== 80024) break; m.readsHistory = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -5445,6 +5449,7 @@ export class Context {
     { const v = m.traceControlFlags; if (v !== undefined && v !== 0) { w.tag(296); w.unsigned(v); } }
     { const v = m.rangeFence; if (v !== undefined) { w.tag(80010); const at = w.begin(); metapb.RangeFenceStep.write(v, w); w.end(at); } }
     { const v = m.passesRangeFences; if (v !== undefined && v) { w.tag(80016); w.bool(v); } }
+    { const v = m.readsHistory; if (v !== undefined && v) { w.tag(80024); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

@@ -685,6 +685,7 @@ export interface RangeFenceInit {
   readonly pinnedTerm?: number | undefined;
   readonly writeFloorTs?: bigint | undefined;
   readonly readFloorTs?: bigint | undefined;
+  readonly restoreTs?: bigint | undefined;
 }
 
 export class RangeFence {
@@ -699,6 +700,7 @@ export class RangeFence {
   declare pinnedTerm: number;
   declare writeFloorTs: bigint;
   declare readFloorTs: bigint;
+  declare restoreTs: bigint;
 
   constructor() {
     this.startKey = EMPTY_BYTES;
@@ -711,6 +713,7 @@ export class RangeFence {
     this.pinnedTerm = 0;
     this.writeFloorTs = 0n;
     this.readFloorTs = 0n;
+    this.restoreTs = 0n;
   }
 
   static merge(m: RangeFence, r: Reader): RangeFence {
@@ -727,6 +730,7 @@ export class RangeFence {
         case 8: { if (tag !== 64) break; m.pinnedTerm = r.uint64(); continue; }
         case 9: { if (tag !== 72) break; m.writeFloorTs = r.uint64Big(); continue; }
         case 10: { if (tag !== 80) break; m.readFloorTs = r.uint64Big(); continue; }
+        case 11: { if (tag !== 88) break; m.restoreTs = r.uint64Big(); continue; }
       }
       r.skip(tag);
     }
@@ -744,6 +748,7 @@ export class RangeFence {
     { const v = m.pinnedTerm; if (v !== undefined && v !== 0) { w.tag(64); w.unsigned(v); } }
     { const v = m.writeFloorTs; if (v !== undefined && v !== 0n) { w.tag(72); w.big(v); } }
     { const v = m.readFloorTs; if (v !== undefined && v !== 0n) { w.tag(80); w.big(v); } }
+    { const v = m.restoreTs; if (v !== undefined && v !== 0n) { w.tag(88); w.big(v); } }
   }
 
   static shapeOf(): FieldShape { return undefined; }
@@ -769,6 +774,7 @@ export interface RangeFenceStepInit {
   readonly leaseTs?: bigint | undefined;
   readonly changeTs?: bigint | undefined;
   readonly pruneTs?: bigint | undefined;
+  readonly isGarbage?: boolean | undefined;
 }
 
 export class RangeFenceStep {
@@ -780,6 +786,7 @@ export class RangeFenceStep {
   declare leaseTs: bigint;
   declare changeTs: bigint;
   declare pruneTs: bigint;
+  declare isGarbage: boolean;
 
   constructor() {
     this.kind = 0;
@@ -789,6 +796,7 @@ export class RangeFenceStep {
     this.leaseTs = 0n;
     this.changeTs = 0n;
     this.pruneTs = 0n;
+    this.isGarbage = false;
   }
 
   static merge(m: RangeFenceStep, r: Reader): RangeFenceStep {
@@ -802,6 +810,7 @@ export class RangeFenceStep {
         case 5: { if (tag !== 40) break; m.leaseTs = r.uint64Big(); continue; }
         case 6: { if (tag !== 48) break; m.changeTs = r.uint64Big(); continue; }
         case 7: { if (tag !== 56) break; m.pruneTs = r.uint64Big(); continue; }
+        case 8: { if (tag !== 64) break; m.isGarbage = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -816,6 +825,7 @@ export class RangeFenceStep {
     { const v = m.leaseTs; if (v !== undefined && v !== 0n) { w.tag(40); w.big(v); } }
     { const v = m.changeTs; if (v !== undefined && v !== 0n) { w.tag(48); w.big(v); } }
     { const v = m.pruneTs; if (v !== undefined && v !== 0n) { w.tag(56); w.big(v); } }
+    { const v = m.isGarbage; if (v !== undefined && v) { w.tag(64); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

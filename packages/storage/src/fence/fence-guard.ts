@@ -8,7 +8,7 @@ import { ignoreFault, type KeyRange, overlapping, successor } from '@tessera/bas
 import { earlierTs, laterTs, TS_MAX } from '@tessera/codec';
 import { beforeDeletion } from '@tessera/codec/error-texts';
 import { RangeCommand, type RangeFence, type Region } from '@tessera/proto/metapb';
-import type { kvrpcpb } from '../common/messages.ts';
+import { kvrpcpb } from '../common/messages.ts';
 import type { RegionError } from '../common/raft-kv.ts';
 import { describeRunning, describeUnfinished } from './fence-steps.ts';
 
@@ -78,11 +78,19 @@ export class FenceGuard {
   }
 
   /** Returns why these ranges cannot be read at `ts`. */
-  rejectionOfRead(place: Place, ts: bigint, ranges: readonly KeyRange[]): FenceRejection | undefined {
+  rejectionOfRead(
+    place: Place,
+    ts: bigint,
+    ranges: readonly KeyRange[],
+    context: kvrpcpb.Context | undefined,
+  ): FenceRejection | undefined {
+    // The requests of other clients do not show whether their timestamp is that of a running transaction.
+    const readsPresent = context?.requestOrigin === kvrpcpb.RequestOrigin.RequestOriginTessera && !context.readsHistory;
     for (const fence of fencesOf(place, ranges)) {
       const waiting = this.#rejectionOfSeal(fence, place, ts);
       if (waiting !== undefined) return waiting;
-      if (ts < fence.readFloorTs) return { error: { abort: beforeDeletion(ts, fence.readFloorTs) } };
+      const floorTs = readsPresent ? laterTs(fence.readFloorTs, fence.restoreTs) : fence.readFloorTs;
+      if (ts < floorTs) return { error: { abort: beforeDeletion(ts, floorTs) } };
     }
     return undefined;
   }

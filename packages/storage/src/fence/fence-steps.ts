@@ -169,12 +169,13 @@ function advanced(fence: RangeFence, step: RangeFenceStep, term: number): RangeF
 function begun(fence: RangeFence, step: RangeFenceStep): RangeFence {
   // A restore adds versions with old timestamps, so no earlier read is complete either.
   const sealedTs = step.command === RangeCommand.Restore ? 1n : fence.sealedTs;
-  return { ...withFloors(fence, step), sealedTs, unfinished: step.command };
+  return { ...withFloors(fence, step), sealedTs, unfinished: step.isGarbage ? NoCommand : step.command };
 }
 
 function withFloors(fence: RangeFence, { command, changeTs }: RangeFenceStep): RangeFence {
   const readFloorTs = command === Deletion ? laterTs(fence.readFloorTs, changeTs) : fence.readFloorTs;
-  return { ...fence, writeFloorTs: laterTs(fence.writeFloorTs, changeTs), readFloorTs };
+  const restoreTs = command === RangeCommand.Restore ? laterTs(fence.restoreTs, changeTs) : fence.restoreTs;
+  return { ...fence, writeFloorTs: laterTs(fence.writeFloorTs, changeTs), readFloorTs, restoreTs };
 }
 
 /** Whether only the floors of the fence matter from `ts` on. */
@@ -206,5 +207,6 @@ function combine(a: RangeFence, b: RangeFence): RangeFence {
     ownerTs: laterTs(a.ownerTs, b.ownerTs),
     writeFloorTs: laterTs(a.writeFloorTs, b.writeFloorTs),
     readFloorTs: laterTs(a.readFloorTs, b.readFloorTs),
+    restoreTs: laterTs(a.restoreTs, b.restoreTs),
   };
 }

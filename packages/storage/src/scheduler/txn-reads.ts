@@ -221,7 +221,12 @@ export class TxnReads {
       return;
     }
     if (this.#options.fences.concerns(region.region, request.version, request.context)) {
-      const fenced = this.#options.fences.rejectionOfRead(region, request.version, [rangeOfKey(request.key)]);
+      const fenced = this.#options.fences.rejectionOfRead(
+        region,
+        request.version,
+        [rangeOfKey(request.key)],
+        request.context,
+      );
       if (fenced !== undefined) {
         reply.done(fenced);
         return;
@@ -343,7 +348,7 @@ export class TxnReads {
     }
     const readTs = command.readTs(request);
     if (readTs !== undefined && this.#options.fences.concerns(region.region, readTs, request.context)) {
-      const fenced = this.#options.fences.rejectionOfRead(region, readTs, command.ranges(request));
+      const fenced = this.#options.fences.rejectionOfRead(region, readTs, command.ranges(request), request.context);
       if (fenced !== undefined) {
         reply.done('error' in fenced ? command.failed(fenced.error) : fenced);
         return;

@@ -17,5 +17,5 @@ export async function dropTable(client: TableClient, txn: TxnContext, name: stri
 
 /** The table must have left the catalog when `prepare` has resolved. */
 export function destroyTable(txn: TxnContext, id: number, prepare = async (): Promise<void> => {}): Promise<void> {
-  return deleteRange(txn, rangeOfPrefix(txn.keys.storeKey(tablePrefix(id))), { prepare });
+  return deleteRange(txn, rangeOfPrefix(txn.keys.storeKey(tablePrefix(id))), { prepare, isGarbage: true });
 }

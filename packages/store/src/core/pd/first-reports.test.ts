@@ -21,7 +21,9 @@ async function reportsBySecond(storeCount: number): Promise<number[]> {
       replicas: { count: ids.length, regionIds: () => ids, get: (id: number) => ({ isLeader: leads(id) }) },
       commands: {
         takeRegionFacts: (id: number) =>
-          leads(id) ? { id, pendingPeers: [], downPeers: [], reads: { queries: {} } } : undefined,
+          leads(id)
+            ? { id, region: { rangeFences: [] }, pendingPeers: [], downPeers: [], reads: { queries: {} } }
+            : undefined,
       },
       replicationMode: { isCatchingUp: () => false },
     },
