@@ -180,6 +180,18 @@ export const BREAKS: readonly Break[] = [
     findings: [],
   },
   {
+    change:
+      '`tessera import` fails where it dropped or changed data: different records with one key, an unnamed column, totals or units, a full row above the header, stray quotes, rounded numbers or times, and a repeated JSON property.',
+    upgrade:
+      'Add the option that the error names: `--allow-duplicates`, `--skip-unnamed-columns`, `--skip-lines`, `--allow-summary-rows`, `--quoting`, `--escape-formulas` or `--allow-rounding`.',
+    findings: [],
+  },
+  {
+    change: '`tessera import --table` keeps the stored values of the columns that a record lacks.',
+    upgrade: 'Add `--omitted-columns reset` to replace whole rows.',
+    findings: [],
+  },
+  {
     change: 'Tessera needs Node.js 26.15.',
     upgrade: 'Upgrade Node.js first, also on the servers.',
     findings: [],

@@ -6,6 +6,7 @@ export { escapeFormula, FORMATS, type Format, formatOfName, LINE_ENDINGS, QUOTIN
 export { HexParser, looksLikeHexPairs } from './formats/hex-records.ts';
 export { JsonParser } from './formats/json-records.ts';
 export { type SourceRecord, shown, shownNames, Warnings } from './formats/records.ts';
+export { isTotalLabel } from './formats/summary-rows.ts';
 export { fieldName, isSameName, Template, tidy } from './formats/template.ts';
 export { RECORD_LENGTH_MAX, TextFile } from './formats/text-file.ts';
 export { DASH_MEANINGS, DATE_ORDERS, DECIMAL_SEPARATORS, TRAILING_MINUS_MEANINGS } from './notation/choices.ts';

@@ -1,13 +1,15 @@
 /**
  * Reads the records of a CSV file. The header is the first row that has the columns that the templates use. It
  * determines the separator and whether cells are padded with spaces. Titles above it and blank rows are skipped.
+ * A file is rejected if reading it would drop data, or take a row for a record that probably is none.
  */
 
 import { plural, UsageError } from '@tessera/base';
 import { type CsvRow, CsvRowParser } from './csv-rows.ts';
 import { type LineEnding, type Quoting, unescapeFormula } from './formats.ts';
 import { type SourceRecord, shown, shownNames, type Warnings } from './records.ts';
-import { SummaryRows } from './summary-rows.ts';
+import { mayHaveStrayQuotes } from './stray-quotes.ts';
+import { isNumeric, SummaryRows } from './summary-rows.ts';
 import { isSameName, tidy } from './template.ts';
 import type { TextFile } from './text-file.ts';
 
@@ -27,8 +29,12 @@ export interface CsvLayout {
 export interface CsvOptions {
   /** The columns that the header must have. */
   readonly columns: readonly string[];
-  /** Whether columns without a name would have been part of the value. */
-  readonly usesAllColumns: boolean;
+  /** Whether a row with these names is the header, although it lacks some of `columns`. */
+  readonly isPartialHeader?: (names: readonly string[]) => boolean;
+  /** Whether a column that has data but no name is left out. Otherwise it is an error. */
+  readonly skipsUnnamedColumns: boolean;
+  /** Whether rows that are likely to have units or totals are records. Otherwise they are an error. */
+  readonly allowsSummaryRows: boolean;
   readonly warnings: Warnings;
   readonly isSkipped: (line: number) => boolean;
   /**
@@ -74,10 +80,10 @@ export async function* csvRecords(file: TextFile, given: CsvOptions): AsyncGener
       if ((isBlank(row) && !isEmptyRecord) || options.isSkipped(row.line) || (declared !== undefined && row.line === 1))
         continue;
       if (table !== undefined) table.add(row, records);
-      else if (names !== undefined || hasColumns(row, options.columns)) {
+      else if (names !== undefined || isHeader(row, options)) {
         const header = names === undefined ? row : { ...row, cells: [...names], isQuoted: [], spacedCells: 0 };
         options.onLayout?.({ separator, hasCr: row.endsWithCr, hasQuotedHeader: header.isQuoted.includes(true) });
-        table = new CsvTable(file, header, above, options);
+        table = new CsvTable(file, header, above, separator, options);
         if (names !== undefined) table.add(row, records);
       } else if (above.push(row) === HEADER_ROWS_MAX) throw noHeader(file.name, options, above);
     }
@@ -108,13 +114,16 @@ class CsvTable {
   readonly #file: TextFile;
   readonly #options: CsvOptions;
   readonly #header: CsvRow;
+  /** The rows above the header that have all fields, until the first record is known. */
+  readonly #above: CsvRow[];
+  readonly #separator: string;
   readonly #trims: boolean;
   readonly #unescapes: boolean;
   readonly #summaryRows: SummaryRows | undefined;
   /** The kinds of warning that are reported only once per file. */
-  readonly #warned = new Set<'spaces' | 'unnamed' | 'formula' | 'empty'>();
+  readonly #warned = new Set<'spaces' | 'formula' | 'empty'>();
 
-  constructor(file: TextFile, header: CsvRow, above: readonly CsvRow[], options: CsvOptions) {
+  constructor(file: TextFile, header: CsvRow, above: readonly CsvRow[], separator: string, options: CsvOptions) {
     // `tessera export` names its first column "key".
     this.#unescapes = options.escapeFormulas ?? (header.cells[0] === 'key' || options.table !== undefined);
     const names = header.cells.map((cell) => tidy(this.#unescapes ? unescapeFormula(cell) : cell));
@@ -122,6 +131,7 @@ class CsvTable {
     this.#file = file;
     this.#options = options;
     this.#header = header;
+    this.#separator = separator;
     this.names = names;
     this.#trims = options.trim ?? (header.spacedCells > 0 && header.spacedCells >= names.length - 1);
     const seen = new Set<string>();
@@ -129,17 +139,29 @@ class CsvTable {
       if (seen.has(name)) throw file.error(header.line, `two columns are named ${shown(name)}: rename one of them`);
       if (name !== '') seen.add(name);
     }
-    const warnOfRow = (line: number, kind: string): void =>
-      this.#warn(line, `this looks like a row of ${kind}. Use --skip-lines ${line} if it is not a record`);
+    const reportRow = (line: number, kind: string, isLikely: boolean): void => {
+      const problem = `this looks like a row of ${kind}. Use --skip-lines ${line} if it is not a record`;
+      // The typed columns of a table reject units, so in a table these are texts among numbers.
+      if (!isLikely || (kind === 'units' && options.table !== undefined)) this.#warn(line, problem);
+      else throw file.error(line, `${problem}, or --allow-summary-rows if it is one`);
+    };
     // In a file of keys and values, any text is plausible in any row.
     this.#summaryRows =
-      names.join() === 'key,value' || (options.quoting ?? 'quotes') !== 'quotes'
+      options.allowsSummaryRows || names.join() === 'key,value' || (options.quoting ?? 'quotes') !== 'quotes'
         ? undefined
-        : new SummaryRows(warnOfRow);
-    for (const { line, cells } of above) {
-      if (names.length > 1 && cells.filter((cell) => cell !== '').length === names.length) {
-        this.#warn(line, `this row is above the header (line ${header.line}) and is not imported`);
-      }
+        : new SummaryRows(reportRow);
+    this.#above = above.filter(
+      ({ cells }) => names.length > 1 && cells.filter((cell) => cell !== '').length === names.length,
+    );
+  }
+
+  /** A row above the header is a heading if it has a text where the first record has a number. Otherwise it may be a record. */
+  #checkAbove(first: readonly string[]): void {
+    for (const { line, cells } of this.#above.splice(0)) {
+      const problem = `this row is above the header (line ${this.#header.line})`;
+      if (first.some((cell, i) => isNumeric(cell) && !isNumeric(cells[i] ?? '')))
+        this.#warn(line, `${problem} and is not imported`);
+      else throw this.#file.error(line, `${problem}, but could be a record. Move it, or use --skip-lines ${line}`);
     }
   }
 
@@ -154,6 +176,13 @@ class CsvTable {
       return;
     }
     this.#check(row);
+    if (this.#above.length > 0) this.#checkAbove(cells);
+    if (this.#options.quoting === undefined && mayHaveStrayQuotes(row, this.#header, this.#separator)) {
+      throw this.#file.error(
+        line,
+        'a quote could enclose a field of several lines (--quoting quotes), or be data in rows that have no quoting (--quoting none). Choose with that option',
+      );
+    }
     const fields = new Map<string, string | undefined>();
     const quoted = this.#options.table && new Set<string>();
     for (let i = 0; i < cells.length; i++) {
@@ -163,16 +192,25 @@ class CsvTable {
         fields.set(name, cell);
         if (row.isQuoted[i] === true) quoted?.add(name);
         if (cell === '' && row.isQuoted[i] === true) this.#checkEmpty(name, line);
-      } else if (this.#options.usesAllColumns && cells[i]?.trim() !== '') {
-        this.#warnOnce('unnamed', line, `column ${i + 1} has no name in the header, so it is not imported`);
+      } else if (!this.#options.skipsUnnamedColumns && cells[i]?.trim() !== '') {
+        throw this.#file.error(
+          line,
+          `column ${i + 1} has no name in the header, but holds ${shown(cells[i] ?? '')}. Name it, or use --skip-unnamed-columns`,
+        );
       }
     }
-    this.#summaryRows?.add(line, cells);
+    this.#summaryRows?.add(line, cells, this.#isMarkedAsRecord(row));
     records.push({ fields, line, ...(quoted && { quoted }) });
   }
 
   finish(): void {
+    this.#checkAbove([]);
     this.#summaryRows?.finish();
+  }
+
+  /** `tessera export` quotes all fields of a row that could be mistaken for something else. */
+  #isMarkedAsRecord({ cells, isQuoted }: CsvRow): boolean {
+    return cells.every((cell, i) => isQuoted[i] === true || cell === '') && this.#header.isQuoted.includes(false);
   }
 
   /** A program that quotes every field may write null in the same way as an empty string. */
@@ -224,11 +262,10 @@ class CsvTable {
     const unescaped = unescapeFormula(cell);
     if (unescaped !== cell && this.#options.escapeFormulas === undefined) {
       const problem = `the apostrophe of ${shown(cell)} is read as the formula escape that tessera export writes`;
-      this.#warnOnce(
-        'formula',
-        line,
-        `${problem}. Use --escape-formulas to confirm, or --no-escape-formulas to keep it`,
-      );
+      const advice = 'Use --escape-formulas to confirm, or --no-escape-formulas to keep it';
+      // Only a file with the line endings of an export can be one.
+      if (!this.#header.endsWithCr) throw this.#file.error(line, `${problem}. ${advice}`);
+      this.#warnOnce('formula', line, `${problem}. ${advice}`);
     }
     return unescaped;
   }
@@ -237,7 +274,7 @@ class CsvTable {
     this.#options.warnings.add(`${this.#file.where(line)}: ${problem}`);
   }
 
-  #warnOnce(kind: 'spaces' | 'unnamed' | 'formula' | 'empty', line: number, problem: string): void {
+  #warnOnce(kind: 'spaces' | 'formula' | 'empty', line: number, problem: string): void {
     if (this.#warned.has(kind)) return;
     this.#warned.add(kind);
     this.#warn(line, problem);
@@ -249,31 +286,55 @@ function isBlank({ cells, isQuoted }: CsvRow): boolean {
   return cells.every((cell, i) => cell === '' || (isQuoted[i] !== true && (cell.trim() === '' || cell === '\x1a')));
 }
 
-function hasColumns({ cells, isMalformed }: CsvRow, columns: readonly string[]): boolean {
-  const names = cells.map(tidy);
-  return !isMalformed && columns.every((column) => names.some((name) => isSameName(name, column)));
+function isHeader(row: CsvRow, { columns, isPartialHeader }: CsvOptions): boolean {
+  if (row.isMalformed) return false;
+  return missingIn(row, columns).length === 0 || isPartialHeader?.(row.cells.map(tidy)) === true;
 }
 
-function noHeader(file: string, { columns, table }: CsvOptions, [first]: readonly CsvRow[]): UsageError {
+function missingIn({ cells }: CsvRow, columns: readonly string[]): string[] {
+  const names = cells.map(tidy);
+  return columns.filter((column) => !names.some((name) => isSameName(name, column)));
+}
+
+function noHeader(file: string, { columns, table }: CsvOptions, rows: readonly CsvRow[]): UsageError {
+  const [first] = rows;
+  const [best] = rows.toSorted((a, b) => missingIn(a, columns).length - missingIn(b, columns).length);
+  const missing = best === undefined ? columns : missingIn(best, columns);
+  const remedy =
+    table === undefined ? 'Use its column names in --key and --value' : 'Map its names to columns with --rename';
+  if (best !== undefined && missing.length > 0 && missing.length < columns.length) {
+    const problem =
+      missing.length === 1 ? `the column ${shownNames(missing)} is` : `the columns ${shownNames(missing)} are`;
+    return new UsageError(
+      `${file}, line ${best.line}: ${problem} missing. The header has ${shownNames(best.cells)}. ${remedy}`,
+    );
+  }
   const found = first === undefined ? '' : ` (line ${first.line} has ${shownNames(first.cells)})`;
-  const advice =
-    table === undefined
-      ? 'Use its column names in --key and --value'
-      : `Name its columns as in the table, list them with --columns if it has no header`;
+  const problem = `${file} has no header with ${shownNames(columns)}${found}`;
+  const withoutHeader = table === undefined ? '' : ', or list the columns with --columns if it has no header';
+  if (rows.some(({ cells }) => cells.length > 1))
+    return new UsageError(
+      `${problem}: ${columns.length === 1 ? 'that column is' : 'these columns are'} missing. ${remedy}${withoutHeader}`,
+    );
   return new UsageError(
-    `${file} has no header with ${shownNames(columns)}${found}. ${advice}, or set --separator${table === undefined ? '' : `. ${QUOTING_ADVICE}`}`,
+    `${problem}. ${remedy}${withoutHeader}, or set --separator${table === undefined ? '' : `. ${QUOTING_ADVICE}`}`,
   );
 }
 
 /** Returns the separator that yields the earliest header. A file with a single column has none, so any will do. */
-function detectSeparator(file: string, head: string, { columns, names, quoting }: CsvOptions): string {
-  const isHeader = (row: CsvRow): boolean =>
-    names === undefined ? hasColumns(row, columns) : row.cells.length === names.length && !row.isMalformed;
-  const lines = SEPARATORS.map((separator) =>
-    headerLine(new CsvRowParser(file, separator, true, quoting), head, isHeader),
+function detectSeparator(file: string, head: string, options: CsvOptions): string {
+  const { columns, names, quoting } = options;
+  const linesWith = (fits: (row: CsvRow) => boolean): number[] =>
+    SEPARATORS.map((separator) => headerLine(new CsvRowParser(file, separator, true, quoting), head, fits));
+  const lines = linesWith((row) =>
+    names === undefined ? isHeader(row, options) : row.cells.length === names.length && !row.isMalformed,
   );
   const earliest = Math.min(...lines);
-  if (earliest === Number.POSITIVE_INFINITY) return quoting === 'backslash' ? '\t' : ',';
+  if (earliest === Number.POSITIVE_INFINITY) {
+    // With the separator of an incomplete header, the error can name the columns that are missing.
+    const near = names === undefined ? linesWith((row) => missingIn(row, columns).length < columns.length) : [];
+    return SEPARATORS[near.findIndex(Number.isFinite)] ?? (quoting === 'backslash' ? '\t' : ',');
+  }
   const fitting = SEPARATORS.filter((_, i) => lines[i] === earliest);
   if (quoting === 'backslash' && fitting.includes('\t')) return '\t';
   if (fitting.length === 1) return fitting[0] as string;
@@ -282,7 +343,7 @@ function detectSeparator(file: string, head: string, { columns, names, quoting }
 }
 
 /** Returns Infinity if `parser` finds no header with at least two columns. */
-function headerLine(parser: CsvRowParser, head: string, isHeader: (row: CsvRow) => boolean): number {
+function headerLine(parser: CsvRowParser, head: string, fits: (row: CsvRow) => boolean): number {
   const text = `${head}\n`;
   let at: number | undefined = 0;
   for (let seen = 0; at !== undefined && at < text.length && seen <= HEADER_ROWS_MAX;) {
@@ -290,7 +351,7 @@ function headerLine(parser: CsvRowParser, head: string, isHeader: (row: CsvRow) 
     at = parser.parseRow(text, at, false, rows);
     const [row] = rows;
     if (row === undefined || isBlank(row)) continue;
-    if (row.cells.length > 1 && isHeader(row)) return row.line;
+    if (row.cells.length > 1 && fits(row)) return row.line;
     seen++;
   }
   return Number.POSITIVE_INFINITY;

@@ -93,7 +93,7 @@ export class CsvRowParser implements Parser<CsvRow> {
       const end = this.#quoting === 'quotes' ? this.#cell(text, at, isLast, row) : this.#databaseCell(text, at, row);
       if (end === undefined && isLast)
         throw this.#error(
-          'a quote is not closed. If it is data in the export of a database, use --table with --quoting',
+          'a quote is not closed. If it is data, use --quoting none, or --quoting backslash for the export of a database',
         );
       if (end === undefined) return undefined;
       at = end;

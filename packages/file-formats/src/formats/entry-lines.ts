@@ -4,7 +4,7 @@
  *
  *   {"key":["sessions",7],"value":{"credit":{"$bigint":"5"}},"expiresAt":"2030-01-31T12:00:00.000Z"}
  */
-import { describeError, UsageError } from '@tessera/base';
+import { describeError, findRoundedNumber, UsageError } from '@tessera/base';
 import { fromReadableJson, isTime, type KeyPart, toReadableJson } from '@tessera/kv-format';
 import { shown } from './records.ts';
 
@@ -22,7 +22,13 @@ export function formatEntry({ key, value, expiresAtMs }: FileEntry): string {
 }
 
 /** `json` is a valid JSON object. The parts of the key are checked when it is encoded. */
-export function parseEntry(json: string): FileEntry {
+export function parseEntry(json: string, allowsRounding: boolean): FileEntry {
+  const rounded = allowsRounding ? undefined : findRoundedNumber(json);
+  if (rounded !== undefined) {
+    throw new UsageError(
+      `the number ${shown(rounded)} would be rounded. Write it as a string or as {"$bigint":"..."}, or use --allow-rounding`,
+    );
+  }
   const { key, value, expiresAt = null, ...others } = JSON.parse(json) as Readonly<Record<string, unknown>>;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined)

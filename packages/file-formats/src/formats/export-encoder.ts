@@ -109,7 +109,9 @@ class CsvEncoder implements Encoder {
   }
 
   #row(cells: readonly string[]): string {
-    return `${cells.map(quoted).join(this.#separator)}\r\n`;
+    // A second quoted field shows that the lines of the first are not rows between stray quotes.
+    const hasLines = cells.some((cell) => cell.includes('\r'));
+    return `${cells.map(hasLines ? enclosed : quoted).join(this.#separator)}\r\n`;
   }
 
   finish(warn: (message: string) => void): string {
@@ -130,7 +132,11 @@ class CsvEncoder implements Encoder {
 /** Quotes a cell that has any common separator, because a spreadsheet may split at that separator too. */
 export function quoted(cell: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: an unquoted Ctrl-Z marks the end of a DOS file.
-  return /[",\r\n;\t\x1a]|^\s|\s$/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell;
+  return /[",\r\n;\t\x1a]|^\s|\s$/.test(cell) ? enclosed(cell) : cell;
+}
+
+function enclosed(cell: string): string {
+  return `"${cell.replaceAll('"', '""')}"`;
 }
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });

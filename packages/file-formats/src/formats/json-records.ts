@@ -2,7 +2,7 @@
  * Reads JSON records: a sequence of objects (JSON Lines, with any line endings) or one array of objects. Objects are
  * delimited by counting brackets and parsed one at a time, so an array of any size needs the memory of one record.
  */
-import { fieldText, parseKeepingNumbers } from './exact-json.ts';
+import { fieldText, hasRepeatedName, parseKeepingNumbers, REPEATED_NAME } from './exact-json.ts';
 import { type SourceRecord, shown } from './records.ts';
 import { tidy } from './template.ts';
 import { lineBreaksIn, type Parser, type TextFile } from './text-file.ts';
@@ -106,10 +106,16 @@ export class JsonParser implements Parser<SourceRecord> {
     } catch (error) {
       throw this.#file.error(line, `invalid JSON: ${(error as Error).message.replace(/\p{C}/gu, ' ')}`);
     }
+    if (hasRepeatedName(source, item)) throw this.#file.error(line, REPEATED_NAME);
     const lineBreaks = lineBreaksIn(source);
     this.line += lineBreaks;
     const fields = new Map<string, string | undefined>();
-    for (const [name, value] of Object.entries(item)) fields.set(tidy(name), fieldText(value));
+    for (const [name, value] of Object.entries(item)) {
+      let field = tidy(name);
+      // Names that differ only in their spaces remain two fields.
+      while (fields.has(field)) field += ' ';
+      fields.set(field, fieldText(value));
+    }
     return { fields, json: isLine && lineBreaks === 0 ? source : JSON.stringify(item), line };
   }
 }

@@ -3,13 +3,16 @@
  * ISO 8601, and in JSON a bigint is a string, because many parsers would round it.
  */
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a column value here, not the clock
-import { fromHex, isDate, toHex, UsageError } from '@tessera/base';
+import { findRoundedNumber, fitsDouble, fromHex, isDate, toHex, UsageError } from '@tessera/base';
 import type { Columns } from '@tessera/tables';
-import { fieldText, isJsonObject, parseKeepingNumbers } from './exact-json.ts';
+import { fieldText, hasRepeatedName, isJsonObject, parseKeepingNumbers, REPEATED_NAME } from './exact-json.ts';
 import { shown, shownNames } from './records.ts';
 
 type PlainRow = Readonly<Record<string, unknown>>;
-type Warn = (problem: string) => void;
+/** `isRounded` means that the value has lost digits. */
+type Warn = (problem: string, isRounded?: boolean) => void;
+
+const TOO_PRECISE = 'a fraction of a millisecond would be truncated. Remove it';
 
 /** A spreadsheet may add decimal places. Three zeros are rejected, because 1.000 may mean a thousand. */
 const INTEGER = /^([+-]?\d+)(?:\.00?)?$/;
@@ -45,7 +48,7 @@ const PARSERS: Readonly<Record<string, Parser>> = {
   int: INT,
   duration: { example: '1500 (milliseconds) or 01:30:00', parse: parseDuration },
   bigint: { example: '1234', parse: (text) => (INTEGER.test(text) ? BigInt(text.replace(INTEGER, '$1')) : undefined) },
-  real: { example: '1234.5', parse: (text) => (REAL.test(text) ? Number(text) : undefined) },
+  real: { example: '1234.5', parse: parseReal },
   decimal: { example: '1234.5', parse: parseDecimal },
   bytes: { example: '00FF (hexadecimal)', parse: (text) => fromHex(text.replace(/^(?:\\x|0x)|^X'(.*)'$/i, '$1')) },
   boolean: { example: 'true or false', parse: (text) => BOOLEANS.get(text.toUpperCase()) },
@@ -89,16 +92,18 @@ export function parseValue(column: string, type: string, given: string | undefin
   if (base === 'bytes' && text === '' && (given !== undefined || !isNullable)) return new Uint8Array(0);
   if (isNullable && NULL_TEXT.test(text)) return null;
   const { example, parse } = PARSERS[base] as Parser;
-  const value = parse(text, (problem) => warn(`column ${shown(column)}: ${problem}`));
+  const value = parse(text, (problem, isRounded) => warn(`column ${shown(column)}: ${problem}`, isRounded));
   if (value !== undefined) return value;
-  if (text !== '') throw new UsageError(`column ${shown(column)} has ${shown(text)}, ${invalidValue(type)}`);
+  if (text !== '') throw new UsageError(`column ${shown(column)} has ${shown(text)}, ${invalidValue(type, text)}`);
   throw new UsageError(`column ${shown(column)} is empty, but is not nullable. Write it like ${example}`);
 }
 
 /** The end of the message for a text that is not a value of `type`. */
-export function invalidValue(type: string): string {
+export function invalidValue(type: string, text: string): string {
   const base = baseType(type);
-  return `which is not a valid ${base}. Write it like ${(PARSERS[base] as Parser).example}`;
+  const unit =
+    base === 'datetime' && /^\d{9,}(\.\d+)?$/.test(text) ? ', or give the unit of a timestamp with --unix-time' : '';
+  return `which is not a valid ${base}. Write it like ${(PARSERS[base] as Parser).example}${unit}`;
 }
 
 /** Applies an exponent without rounding. */
@@ -121,7 +126,7 @@ function parseDatetime(text: string, warn: Warn): Date | undefined {
   // The Date constructor turns February 30 into a day of March.
   if (Number.isNaN(date.getTime()) || date.toISOString() !== local) return undefined;
   if (zone === undefined) warn('a time without a time zone is read as UTC');
-  if (/[1-9]/.test(fraction.slice(3))) warn('fractions of a millisecond are truncated');
+  if (/[1-9]/.test(fraction.slice(3))) warn(TOO_PRECISE, true);
   const [, sign = '+', hours = '0', minutes = '0', seconds = '0'] =
     /^([+-])(\d\d):?(\d\d)?:?(\d\d)?$/.exec(zone ?? '') ?? [];
   if (Number(hours) > 15 || Number(minutes) > 59) return undefined;
@@ -136,7 +141,7 @@ function parseDuration(text: string, warn: Warn): unknown {
   const match = CLOCK_DURATION.exec(text);
   if (match === null) return INT.parse(text, warn);
   const [, days = '0', sign = '', hours = '0', minutes = '0', seconds = '0', fraction = ''] = match;
-  if (/[1-9]/.test(fraction.slice(3))) warn('fractions of a millisecond are truncated');
+  if (/[1-9]/.test(fraction.slice(3))) warn(TOO_PRECISE, true);
   const fractionMs = Number(sign + fraction.padEnd(3, '0').slice(0, 3));
   return Number(days) * 86_400_000 + signedMs(sign, hours, minutes, seconds) + fractionMs;
 }
@@ -148,15 +153,31 @@ function parseJson(text: string, warn: Warn): unknown {
   } catch {
     return undefined;
   }
-  if (!/\d{16}|\de\+?\d{3}/i.test(text)) return value;
-  parseKeepingNumbers(text, (source) => {
-    const number = Number(source);
-    const isRounded = /^-?\d{16,}$/.test(source) && String(number) !== source;
-    if (isRounded || !Number.isFinite(number))
-      warn('a JSON number does not fit a double and is changed; write it as a string');
-    return false;
-  });
+  if (hasRepeatedName(text, value)) throw new UsageError(`in ${shown(text)}, ${REPEATED_NAME}`);
+  const rounded = findRoundedNumber(text);
+  if (rounded !== undefined) warn(`the number ${shown(rounded)} would be rounded. Write it as a string`, true);
   return value;
+}
+
+function parseReal(text: string, warn: Warn): number | undefined {
+  if (!REAL.test(text)) return undefined;
+  if (!fitsDouble(text)) warn(`the number ${shown(text)} would be rounded. Store it in a decimal column`, true);
+  return Number(text);
+}
+
+/** The fractional digits of each unit down to a nanosecond. */
+const UNIT_DIGITS = { seconds: 9, milliseconds: 6, microseconds: 3, nanoseconds: 0 } as const;
+export type TimeUnit = keyof typeof UNIT_DIGITS;
+export const TIME_UNITS = Object.keys(UNIT_DIGITS);
+
+/** Converts a Unix timestamp to ISO 8601. Returns undefined if the text is not one. */
+export function isoOfUnixTime(text: string, unit: TimeUnit): string | undefined {
+  const [, whole, fraction = ''] = /^(-?\d{1,21})(?:\.(\d+))?$/.exec(text.trim()) ?? [];
+  if (whole === undefined || fraction.length > UNIT_DIGITS[unit]) return undefined;
+  const nanos = BigInt(whole + fraction.padEnd(UNIT_DIGITS[unit], '0'));
+  // The years 1 to 9999. A timestamp in a smaller unit than the stated one is far beyond them.
+  const isInRange = nanos >= -62_135_596_800n * 10n ** 9n && nanos < 253_402_300_800n * 10n ** 9n;
+  return isInRange ? new Temporal.Instant(nanos).toString() : undefined;
 }
 
 /** Parses the JSON of `--where`, whose values are written as in an exported file. */

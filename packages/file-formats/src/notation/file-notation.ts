@@ -216,7 +216,7 @@ export class FileNotation {
     if (!/\p{N}/u.test(text)) advice = 'or pass it to --null if it means that the value is missing';
     else if (type.startsWith('duration')) advice = 'and note that months and years have no fixed length';
     else if (kind === 'date' && /^\d{4}-(\d\d-)?00\b/.test(text)) advice = 'or export zero dates as NULL';
-    this.#report(`invalid ${cell.column}`, cell, `${invalidValue(type)}, ${advice}`);
+    this.#report(`invalid ${cell.column}`, cell, `${invalidValue(type, text)}, ${advice}`);
   }
 
   /** Returns undefined unless the meaning of the text depends on the notation. */

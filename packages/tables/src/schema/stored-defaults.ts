@@ -1,8 +1,9 @@
 /** Applies a description of a table with stored defaults, which otherwise only migrations set. Imports use it. */
+import { crc32 } from 'node:zlib';
 import { createStored, readStored } from '../catalog/catalog.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import type { AnyDefinition } from '../definition/definition.ts';
-import { Layout, type PlainRow } from '../definition/layout.ts';
+import { Layout, type Omitted, type PlainRow } from '../definition/layout.ts';
 import { tableOf } from '../definition/table-definition.ts';
 import { finalColumn } from './rewrite-states.ts';
 
@@ -24,8 +25,25 @@ export async function createWithDefaults(
   });
 }
 
+/** What an upsert of a row would store. */
+export interface CheckedRow {
+  /** The stored form of the primary key, or undefined if it is generated. */
+  readonly key: Uint8Array | undefined;
+  /** The CRC-32 of the stored values, and of which columns are omitted. */
+  readonly checksum: number;
+  /** A column that the row omits, and that a new row requires. */
+  readonly missing: string | undefined;
+}
+
 /** Converts rows as a write does, without a database. `defaults` includes the stored ones. */
-export function rowCheckOf({ defaults, ...definition }: AnyDefinition): (row: PlainRow) => unknown {
+export function rowCheckOf({ defaults, ...definition }: AnyDefinition): (row: PlainRow) => CheckedRow {
   const layout = new Layout(tableOf(definition), undefined, defaults);
-  return (row) => layout.parseRow(row);
+  return (row) => {
+    const omitted: Omitted = { columns: [] };
+    const values = layout.assign(undefined, layout.parseRow(row, omitted));
+    const key = layout.valuesAt(layout.primary, values).includes(null) ? undefined : layout.handleOf(values);
+    if (key !== undefined) layout.checkedKey(layout.rowKey(key));
+    const checksum = crc32(omitted.columns.map(({ id }) => id).join(), crc32(layout.rowValue(values)));
+    return { key, checksum, missing: omitted.required?.name };
+  };
 }

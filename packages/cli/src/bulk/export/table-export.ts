@@ -9,6 +9,7 @@ import {
   escapeFormula,
   type Format,
   formatOfName,
+  isTotalLabel,
   quoted,
   shown,
   shownNames,
@@ -116,8 +117,13 @@ function csvEncoder(columns: Columns, format: 'csv' | 'tsv', { escapeFormulas, b
       if (baseType(type) !== 'json' && NULL_TEXT.test(text)) return `"${text}"`;
       return quoted(escapeFormulas && baseType(type) === 'text' ? escapeFormula(text) : text);
     });
-    // Quotes distinguish this row from a repeated header.
-    return lineOf(lineOf(cells) === header ? cells.map((cell) => (cell.startsWith('"') ? cell : `"${cell}"`)) : cells);
+    // Quotes distinguish a row from a repeated header, from totals, and from rows between stray quotes.
+    const isAmbiguous =
+      lineOf(cells) === header ||
+      cells.some((cell) => cell.includes('\r') || isTotalLabel(cell.startsWith('"') ? cell.slice(1, -1) : cell));
+    return lineOf(
+      isAmbiguous ? cells.map((cell) => (cell === '' || cell.startsWith('"') ? cell : `"${cell}"`)) : cells,
+    );
   };
   return { header: `${bom === true ? '\ufeff' : ''}${header}`, encode, footer: '' };
 }

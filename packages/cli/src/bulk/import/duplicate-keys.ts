@@ -5,7 +5,9 @@
  * hash, so that all occurrences of a key are in one partition and in their original order. At the end each partition is
  * checked in the same way, with another hash function.
  */
+import { basename } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
+import type { Warnings } from '@tessera/file-formats';
 import { UsageError } from '../../common/failure.ts';
 import { ScratchFile } from './scratch-file.ts';
 
@@ -15,12 +17,14 @@ const ENTRY_BYTES = 128;
 const PARTITIONS = 64;
 const WRITE_LENGTH = 32 * 1024;
 
-/** Where a key occurs, and the size of its key-value pair. */
+/** Where a key occurs, and what it would store. */
 export interface Occurrence {
   /** The index of the file among the command's arguments. */
   readonly file: number;
   readonly line: number;
   readonly sizeBytes: number;
+  /** A CRC-32 of what the record stores, by which a repeated record differs from a conflicting one. */
+  readonly checksum: number;
 }
 
 interface Partition {
@@ -56,7 +60,7 @@ export class DuplicateKeys implements Disposable {
     if (this.#spill !== undefined) {
       const { file, partitions } = this.#spill;
       const partition = partitions[hash(key, this.#seed) % PARTITIONS] as Partition;
-      partition.unwritten += `${key} ${occurrence.file} ${occurrence.line} ${occurrence.sizeBytes}\n`;
+      partition.unwritten += `${key} ${occurrence.file} ${occurrence.line} ${occurrence.sizeBytes} ${occurrence.checksum}\n`;
       if (partition.unwritten.length >= WRITE_LENGTH) flush(partition, file);
       return;
     }
@@ -82,8 +86,13 @@ export class DuplicateKeys implements Disposable {
       for (const { position, length } of partition.extents) {
         await setImmediate();
         for (const entry of scratch.read(position, length).toString().split('\n').slice(0, -1)) {
-          const [key = '', file, line, sizeBytes] = entry.split(' ');
-          keys.#add(key, { file: Number(file), line: Number(line), sizeBytes: Number(sizeBytes) });
+          const [key = '', file, line, sizeBytes, checksum] = entry.split(' ');
+          keys.#add(key, {
+            file: Number(file),
+            line: Number(line),
+            sizeBytes: Number(sizeBytes),
+            checksum: Number(checksum),
+          });
         }
       }
       await keys.finish(signal);
@@ -94,6 +103,24 @@ export class DuplicateKeys implements Disposable {
     this.#spill?.file.close();
     this.#spill = undefined;
   }
+}
+
+/** Throws UsageError if two records with one key differ. If they are equal nothing is lost, and it only warns. */
+export function reportDuplicate(
+  paths: readonly string[],
+  warnings: Warnings,
+  { earlier, later, what, remedy }: { earlier: Occurrence; later: Occurrence; what: string; remedy: string },
+): void {
+  const nameOf = ({ file }: Occurrence): string =>
+    paths[file] === '-' ? 'standard input' : basename(paths[file] ?? '');
+  const other = `${earlier.file === later.file ? '' : `${nameOf(earlier)}, `}line ${earlier.line}`;
+  const problem = `${nameOf(later)}, line ${later.line}: duplicate ${what}`;
+  if (earlier.checksum === later.checksum && earlier.sizeBytes === later.sizeBytes)
+    warnings.add(`${problem} repeats the record of ${other}`);
+  else
+    throw new UsageError(
+      `${problem} would replace the different record of ${other}. ${remedy}, or use --allow-duplicates to keep the last one`,
+    );
 }
 
 function flush(partition: Partition, file: ScratchFile): void {

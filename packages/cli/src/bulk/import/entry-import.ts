@@ -1,13 +1,15 @@
 /** `tessera import --app` sets the entries of files that `tessera export --app` has written, in ordinary transactions. */
+import { crc32 } from 'node:zlib';
 import { describeError, plural } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sharedServicesOf } from '@tessera/client/extension';
-import { JsonParser, TextFile, Warnings } from '@tessera/file-formats';
+import { JsonParser, shown, TextFile, Warnings } from '@tessera/file-formats';
 import { type FileEntry, formatEntry, parseEntry } from '@tessera/file-formats/entry-lines';
-import { encodeValue, Layout } from '@tessera/kv-format';
+import { encodeValue, Layout, toReadableJson } from '@tessera/kv-format';
 import { json, print, printWarning, terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase } from '../database.ts';
 import { progressBar } from '../progress.ts';
+import { DuplicateKeys, reportDuplicate } from './duplicate-keys.ts';
 import { checkOptions, type SourceOptions, sizeOf } from './import-source.ts';
 
 /** A transaction ends at either limit, far below the client's limit on its size. */
@@ -52,7 +54,7 @@ export async function importEntries(
           bar.update({ done: entries, total: entries, bytes });
         }
       } catch (error) {
-        if (entries > 0) terminal.err(`The import is incomplete, after ${plural(entries, 'entry', 'entries')}.\n`);
+        terminal.err(`The import is incomplete: ${plural(entries, 'entry was', 'entries were')} written.\n`);
         throw error;
       } finally {
         bar.stop();
@@ -74,17 +76,33 @@ async function* readBatches(
   const isSkipped = (line: number): boolean => skipLines.some(([first, last]) => first <= line && line <= last);
   const batch: EncodedEntry[] = [];
   let bytes = 0;
-  for (const path of paths) {
+  using keys =
+    options.allowDuplicates === true
+      ? undefined
+      : new DuplicateKeys((key, earlier, later) => {
+          const what = `key ${shown(JSON.stringify(toReadableJson(layout.data.parts(key))))}`;
+          reportDuplicate(paths, warnings, { earlier, later, what, remedy: 'Remove one of them' });
+        });
+  for (const [index, path] of paths.entries()) {
     const file = new TextFile(path, { encoding, recordLengthMax: maxRecordSize });
     let isEmpty = true;
     for await (const records of file.records(new JsonParser(file, isSkipped))) {
       for (const { json: text = '', line } of records) {
+        let entry: EncodedEntry;
         try {
-          const entry = parseEntry(text);
-          batch.push({ ...entry, storedKey: layout.data.key(entry.key), record: encodeValue(entry.value) });
+          const parsed = parseEntry(text, options.allowRounding === true);
+          entry = { ...parsed, storedKey: layout.data.key(parsed.key), record: encodeValue(parsed.value) };
         } catch (error) {
           throw file.error(line, describeError(error));
         }
+        const { storedKey, record, expiresAtMs } = entry;
+        keys?.add(storedKey, {
+          file: index,
+          line,
+          sizeBytes: record.length,
+          checksum: crc32(`${expiresAtMs}`, crc32(record)),
+        });
+        batch.push(entry);
         isEmpty = false;
         bytes += text.length;
         if (batch.length < BATCH_ENTRIES && bytes < BATCH_BYTES) continue;
@@ -94,6 +112,8 @@ async function* readBatches(
     }
     if (isEmpty) warnings.add(`${file.name} has no entries`);
   }
+  await keys?.finish();
+  warnings.finish();
   if (batch.length > 0) yield batch;
 }
 

@@ -1,6 +1,6 @@
 /** Turns the files of an import into key-value pairs, and counts what the database will hold afterwards. */
 import { statSync } from 'node:fs';
-import { basename } from 'node:path';
+import { crc32 } from 'node:zlib';
 import type { Pair } from '@tessera/backup';
 import { fromHex } from '@tessera/base';
 import {
@@ -12,6 +12,7 @@ import {
   HexParser,
   JsonParser,
   looksLikeHexPairs,
+  type NotationOptions,
   type SourceRecord,
   shown,
   shownNames,
@@ -21,12 +22,12 @@ import {
 } from '@tessera/file-formats';
 import { UsageError } from '../../common/failure.ts';
 import { printWarning, terminal } from '../../common/terminal.ts';
-import { DuplicateKeys } from './duplicate-keys.ts';
+import { DuplicateKeys, reportDuplicate } from './duplicate-keys.ts';
 
 const MIB = 2 ** 20;
 const [KEY, VALUE] = [new Template('{key}'), new Template('{value}')];
 
-export interface SourceOptions {
+export interface SourceOptions extends Pick<NotationOptions, 'quoting'> {
   readonly format?: Format;
   readonly key?: string;
   readonly value?: string;
@@ -39,14 +40,17 @@ export interface SourceOptions {
   readonly skipLines?: readonly (readonly [first: number, last: number])[];
   readonly maxRecordSize?: number;
   readonly allowDuplicates?: boolean;
+  readonly allowRounding?: boolean;
+  readonly allowSummaryRows?: boolean;
+  readonly skipUnnamedColumns?: boolean;
   readonly strict?: boolean;
 }
 
 export class ImportSource {
-  /** The number and size of the key-value pairs read so far, without those that a later record has replaced. */
+  /** The number and size of the key-value pairs read so far, without repeated ones. */
   pairs = 0;
   bytes = 0;
-  /** The number of records that a later record with the same key has replaced. */
+  /** The number of records that repeat an earlier one. */
   duplicates = 0;
   readonly warnings: Warnings;
   readonly #paths: readonly string[];
@@ -97,7 +101,7 @@ export class ImportSource {
           const sizeBytes = pair.key.length + pair.value.length;
           this.pairs++;
           this.bytes += sizeBytes;
-          keys?.add(pair.key, { file: index, line: record.line, sizeBytes });
+          keys?.add(pair.key, { file: index, line: record.line, sizeBytes, checksum: crc32(pair.value) });
           return pair;
         });
       }
@@ -111,12 +115,8 @@ export class ImportSource {
       this.pairs--;
       this.bytes -= earlier.sizeBytes;
       this.duplicates++;
-      const nameOf = (index: number): string =>
-        this.#paths[index] === '-' ? 'standard input' : basename(this.#paths[index] ?? '');
-      const other = `${earlier.file === later.file ? '' : `${nameOf(earlier.file)}, `}line ${earlier.line}`;
-      this.warnings.add(
-        `${nameOf(later.file)}, line ${later.line}: duplicate key ${shown(key.toString())} replaces the record of ${other}. Add a column to --key, or use --allow-duplicates`,
-      );
+      const what = `key ${shown(key.toString())}`;
+      reportDuplicate(this.#paths, this.warnings, { earlier, later, what, remedy: 'Add a column to --key' });
     });
   }
 
@@ -136,7 +136,10 @@ export class ImportSource {
     if (format === 'jsonl' || format === 'json') return file.records(new JsonParser(file, isSkipped));
     return csvRecords(file, {
       columns: [...this.#key.columns, ...(this.#value?.columns ?? [])],
-      usesAllColumns: this.#value === undefined,
+      // A value template selects its columns.
+      skipsUnnamedColumns: this.#value !== undefined || this.#options.skipUnnamedColumns === true,
+      allowsSummaryRows: this.#options.allowSummaryRows === true,
+      quoting: this.#options.quoting,
       warnings: this.warnings,
       isSkipped,
       separator: separator === '\\t' || separator === 'tab' ? '\t' : separator,
@@ -207,6 +210,9 @@ export function checkOptions(paths: readonly string[], options: SourceOptions): 
   const hasCsv = formats.includes('csv') || formats.includes('tsv');
   if (!hasCsv && (options.separator ?? options.trim ?? options.escapeFormulas) !== undefined) {
     throw new UsageError('--separator, --trim and --escape-formulas apply only to CSV and TSV files');
+  }
+  if (!hasCsv && (options.quoting ?? options.allowSummaryRows ?? options.skipUnnamedColumns) !== undefined) {
+    throw new UsageError('--quoting, --allow-summary-rows and --skip-unnamed-columns apply only to CSV and TSV files');
   }
   if (formats.every((format) => format === 'pairs') && (options.key ?? options.value) !== undefined) {
     throw new UsageError('--key and --value do not apply to the pairs format, which has no columns');

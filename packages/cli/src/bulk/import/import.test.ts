@@ -88,6 +88,9 @@ test('import: an unreadable file fails with the line and the cause', async () =>
     ['t.csv', 'id,name,city\n,Ann,Bonn\n', /line 2: the key column "id" is empty/],
     ['t.csv', `id,name,city\n${','.repeat(70_000)}`, /line 2: the row has more than 65536 fields/],
     ['t.csv', 'a,b\n1,2\n', /no header with "id", "name", "city" \(line 1 has "a", "b"\)/],
+    ['t.csv', 'id;name\n1;2\n', /line 1: the column "city" is missing(?!.*separator)/],
+    ['t.csv', '1,Ann,Bonn\nid,name,city\n2,Bob,Rome\n', /line 1: .* above the header .* --skip-lines 1/],
+    ['t.jsonl', '{"id":1,"name":{"a":1,"a":2},"city":"b"}', /line 1: an object has two properties with the same name/],
     ['t.csv', 'id,id,name,city\n1,2,3,4\n', /two columns are named "id"/],
     ['t.csv', 'PK\x03\x04...', /is a spreadsheet/],
     ['t.csv', gzipSync(PLAIN).subarray(0, -9), /corrupt or truncated/],
@@ -151,33 +154,84 @@ test('import: JSON keeps every digit of a number, in lines, arrays and nested va
   }
 });
 
-test('import: duplicate keys are reported and not counted', async () => {
-  const text = 'id,name,city\n1,Ada,a\n2,Alan,b\n1,Grace,c\n';
-  const { source, warnings } = await run('t.csv', text, PEOPLE);
-  assert.deepEqual([source.pairs, source.bytes, source.duplicates], [2, '2Alan/b1Grace/c'.length, 1]);
-  assert.match(warnings, /line 4: duplicate key "1" replaces the record of line 2/);
-  await assert.rejects(read('t.csv', text), /line 4: duplicate key/);
+test('import: different records with one key are an error, and a repeated record is not counted', async () => {
+  const text = 'id,name,city\n1,Ada,a\n2,Alan,b\n1,Eva,a\n';
+  await assert.rejects(run('t.csv', text, PEOPLE), /line 4: duplicate key "1" .* line 2.* --allow-duplicates/);
   assert.equal((await read('t.csv', text, { ...PEOPLE, allowDuplicates: true })).length, 3);
+  const { source, warnings } = await run('t.csv', text.replace('Eva', 'Ada'), PEOPLE);
+  assert.deepEqual([source.pairs, source.bytes, source.duplicates], [2, '2Alan/b1Ada/a'.length, 1]);
+  assert.match(warnings, /line 4: duplicate key "1" repeats the record of line 2/);
 });
 
 test('import: the duplicate check is exact when the keys exceed its memory', async () => {
   const found: string[] = [];
   using keys = new DuplicateKeys((key, earlier, later) => found.push(`${key} ${earlier.line} ${later.line}`), 8500);
-  for (let line = 0; line < 3003; line++) keys.add(utf8(`k${line % 3000}`), { file: 0, line, sizeBytes: 1 });
+  for (let line = 0; line < 3003; line++)
+    keys.add(utf8(`k${line % 3000}`), { file: 0, line, sizeBytes: 1, checksum: 0 });
   assert.deepEqual(found, []);
   await keys.finish();
   assert.deepEqual(found.sort(), ['k0 0 3000', 'k1 1 3001', 'k2 2 3002']);
 });
 
-test('import: rows that are probably not records cause a warning and can be skipped', async () => {
-  const text = 'item,weight\nname,kg\nnut,1.5\nbolt,2\nitem,weight\nTotal:,3.5\n';
-  const options = { key: '{item}', value: '{weight}' };
-  const { warnings } = await run('t.csv', text, options);
-  for (const warning of [/line 2: .* units/, /line 5: .* repeats the header/, /line 6: .* totals/]) {
-    assert.match(warnings, warning);
+test('import: rows of units or totals are an error, and records that only resemble them are imported', async () => {
+  const options = { key: '{item}' };
+  for (const [rows, line] of [
+    ['name;kg\nnut;1,5\nbolt;2', 2],
+    ['nut;1,5\nbolt;2\nTotal:;3,5', 4],
+    ['nut;1.200,50\nbolt;(200)\nSubtotal;1.000,50\npin;1', 4],
+    ['1;5\n2;5\nYhteensä;10', 4],
+    ['a;5\nb;6\nc;7\nAll regions;18', 5],
+    ['a;5\nb;6\nAverage;5,5', 4],
+  ] as const) {
+    const text = `item;weight\n${rows}\n`;
+    await assert.rejects(
+      run('t.csv', text, options),
+      new RegExp(`line ${line}: .*--skip-lines ${line}.*--allow-summary-rows`),
+    );
+    const all = await read('t.csv', text, { ...options, allowSummaryRows: true });
+    assert.deepEqual(await read('t.csv', text, { ...options, skipLines: [[line, line]] }), all.toSpliced(line - 2, 1));
   }
-  const skipLines = [[2, 2] as const, [5, 6] as const];
-  assert.deepEqual(await read('t.csv', text, { ...options, skipLines }), ['nut=1.5', 'bolt=2']);
-  await assert.rejects(read('t.csv', 'item,weight\n1,5\n2,5\nYhteensä,10\n', options), /line 4: .* totals/);
-  await assert.rejects(read('t.csv', ',item\n0,nut\n', { key: '{item}' }), /column 1 has no name/);
+  for (const rows of [
+    'Shell,UK,1907\nBP,UK,1909\nTotal,FR,1924',
+    'a,b,n/a\nc,d,1\ne,f,2',
+    'a,b,1\nsum,c,7\nd,e,2',
+    '1,a,1\n2,a,2\n3,a,4\n3A,a,1',
+    'a,x,1\nb,x,2\nc,x,3',
+  ]) {
+    const { pairs } = await run('t.csv', `item,kind,n\n${rows}\nitem,kind,n\n`, options);
+    assert.equal(pairs.length, rows.split('\n').length);
+  }
+});
+
+test('import: a heading above each column is skipped', async () => {
+  assert.deepEqual((await run('t.csv', `Key,Person,Place\n${PLAIN}`, PEOPLE)).pairs, ROWS);
+});
+
+test('import: a column with data and no name is an error', async () => {
+  await assert.rejects(
+    run('t.csv', ',item\n0,nut\n', { key: '{item}' }),
+    /line 2: column 1 has no name.*--skip-unnamed-columns/,
+  );
+  assert.deepEqual(await read('t.csv', ',item\n0,nut\n', { key: '{item}', skipUnnamedColumns: true }), [
+    'nut={"item":"nut"}',
+  ]);
+});
+
+test('import: rows between stray quotes need an option, and fields of several lines do not', async () => {
+  for (const [separator, end] of [
+    [',', '\n'],
+    ['\t', '\r\n'],
+    [';', '\n'],
+  ] as const) {
+    const text = ['id,name,city', '1,"Big,Bonn', '2,b,Rome', '', '3,12",Oslo', ''].join(end).replaceAll(',', separator);
+    await assert.rejects(run('t.csv', text, PEOPLE), /line 2: a quote could .*--quoting none/);
+    assert.deepEqual(await read('t.csv', text, { ...PEOPLE, quoting: 'none' }), [
+      '1="Big/Bonn',
+      '2=b/Rome',
+      '3=12"/Oslo',
+    ]);
+    assert.equal((await read('t.csv', text, { ...PEOPLE, quoting: 'quotes' })).length, 1);
+  }
+  for (const row of ['ann,"Main St\nSpringfield, IL"', '1,"a\nb,c"', 'a,"b""\nc,d"', '"a","b\nc,d"', 'a,"b\r\nc,d"'])
+    assert.equal((await read('t.csv', `key,value\n${row}\n`, {})).length, 1, row);
 });

@@ -12,12 +12,12 @@ import {
   FORMATS,
   LINE_ENDINGS,
   Locale,
-  type NotationOptions,
   notationFlagIn,
   QUOTINGS,
   RECORD_LENGTH_MAX,
   TRAILING_MINUS_MEANINGS,
 } from '@tessera/file-formats';
+import { TIME_UNITS } from '@tessera/file-formats/table-values';
 import { Command, Option } from 'commander';
 import { type AppFlags, appOption, namespaceOption, tableNameOf } from '../../common/app-options.ts';
 import { isV1KeyInV2, needsKeyspace } from '../../common/connect-detecting.ts';
@@ -27,20 +27,31 @@ import { json, print, terminal } from '../../common/terminal.ts';
 import { type DatabaseOptions, withDatabase, withDatabaseOptions } from '../database.ts';
 import { entryNamespaceOf } from '../entry-options.ts';
 import { progressBar } from '../progress.ts';
-import { ImportSource, type SourceOptions } from './import-source.ts';
+import { ImportSource } from './import-source.ts';
 import { PairSorter } from './pair-sorter.ts';
 import { PairWriter } from './pair-writer.ts';
+import type { RowOptions } from './row-source.ts';
 
 const MIB = 1024 * 1024;
 /** A record must fit in a string, and V8 limits strings to just under twice this length. */
 const RECORD_SIZE_OPTION_MAX = 256 * MIB;
 
-const ENTRY_FLAGS = ['format', 'encoding', 'skipLines', 'strict', 'maxRecordSize', 'allowDuplicates', 'dryRun', 'json'];
+const ENTRY_FLAGS = [
+  'format',
+  'encoding',
+  'skipLines',
+  'strict',
+  'maxRecordSize',
+  'allowDuplicates',
+  'allowRounding',
+  'dryRun',
+  'json',
+];
+const TABLE_FLAGS = ['definition', 'skipColumns', 'rename', 'omittedColumns', 'unixTime', 'allowRounding'] as const;
 
-interface ImportFlags extends DatabaseOptions, SourceOptions, NotationOptions, AppFlags {
+interface ImportFlags extends DatabaseOptions, RowOptions, AppFlags {
   readonly table?: string;
   readonly definition?: string;
-  readonly skipColumns?: string;
   readonly raw?: boolean;
   readonly ttl?: string;
   readonly dryRun?: boolean;
@@ -63,7 +74,23 @@ export function importCommand(): Command {
       ]),
     )
     .option('--definition <file>', 'create the --table from this output of tessera ctl table describe --json')
-    .option('--skip-columns <names>', 'fields that are not columns of the --table, separated by commas')
+    .option('--skip-columns <names>', 'fields that are not imported into the --table, separated by commas')
+    .option(
+      '--rename <field=column>',
+      'import a field into a column of the --table that has another name (repeatable)',
+      parseRenaming,
+    )
+    .addOption(
+      new Option(
+        '--omitted-columns <rule>',
+        'whether an existing row of the --table keeps the columns that its record lacks, or gets their defaults (default: keep)',
+      ).choices(['keep', 'reset']),
+    )
+    .addOption(
+      new Option('--unix-time <unit>', 'read numbers in the datetime columns of a --table as Unix timestamps').choices(
+        TIME_UNITS,
+      ),
+    )
     .option(
       '--columns <names>',
       'the fields of a CSV file for a --table that has no header, separated by commas',
@@ -73,7 +100,7 @@ export function importCommand(): Command {
     .addOption(
       new Option(
         '--quoting <style>',
-        'how the CSV file of a --table protects separators and line breaks in a field (default: quotes)',
+        'how a CSV file protects separators and line breaks in a field (default: quotes)',
       ).choices(QUOTINGS),
     )
     .addOption(
@@ -128,7 +155,13 @@ export function importCommand(): Command {
     .option('--no-escape-formulas', 'keep leading apostrophes in CSV fields')
     .option('--skip-lines <lines>', 'lines that are not records, such as 2,40-42', parseLines)
     .option('--allow-duplicates', 'skip the duplicate check: the last record of a key wins, and all are counted')
-    .option('--strict', 'fail on the first warning, such as a duplicate key or a row of totals')
+    .option(
+      '--allow-rounding',
+      'round the numbers and truncate the times that are too precise for a column or an entry',
+    )
+    .option('--allow-summary-rows', 'import the CSV rows that look like totals or units as records')
+    .option('--skip-unnamed-columns', 'ignore the CSV columns that have no name in the header')
+    .option('--strict', 'fail on the first warning, such as a repeated record or a time without a time zone')
     .option(
       '--max-record-size <size>',
       `maximum length of a row or JSON object (default: ${formatSize(RECORD_LENGTH_MAX)})`,
@@ -146,9 +179,12 @@ export function importCommand(): Command {
     const namespace = entryNamespaceOf(command, ENTRY_FLAGS);
     if (namespace !== undefined)
       return await (await import('./entry-import.ts')).importEntries(namespace, paths, options);
-    if ((options.definition ?? options.skipColumns) !== undefined)
-      throw new UsageError('--definition and --skip-columns require --table');
-    const flag = notationFlagIn(options);
+    const { quoting: _, ...others } = options;
+    const flag =
+      TABLE_FLAGS.find((name) => options[name] !== undefined)
+        ?.replace(/[A-Z]/g, '-$&')
+        .toLowerCase()
+        .replace(/^/, '--') ?? notationFlagIn(others);
     if (flag !== undefined) throw new UsageError(`${flag} requires --table`);
     const ttlSeconds = options.ttl === undefined ? undefined : parsePositive('--ttl', options.ttl);
     if (ttlSeconds !== undefined && options.raw !== true) throw new UsageError('--ttl requires --raw');
@@ -198,16 +234,16 @@ async function load(source: ImportSource, options: ImportFlags, ttlSeconds: numb
         );
         await writer?.finish();
       } catch (error) {
-        if (writer !== undefined && writer.pairs > 0 && !signal.aborted) {
-          terminal.err('The import is incomplete, and some of the records may have been written.\n');
-        }
+        // A batch that has failed may be written in part.
+        const written = writer?.pairs ? `up to ${plural(writer.pairs, 'pair was', 'pairs were')}` : '0 pairs were';
+        terminal.err(`The import is incomplete: ${written} written.\n`);
         throw error;
       } finally {
         bar.stop();
         writer?.close();
       }
       const { pairs, bytes, duplicates } = source;
-      const replaced = duplicates === 0 ? '' : ` (${duplicates} more replaced by a later record with the same key)`;
+      const replaced = duplicates === 0 ? '' : ` (${duplicates} more repeated an earlier record)`;
       if (options.json !== true) print(`${plural(pairs, 'pair')}, ${formatSize(bytes)}${replaced}`);
       else print(json({ pairs, bytes, duplicates, warnings: source.warnings.count }));
     },
@@ -232,6 +268,12 @@ function parseLines(text: string): [first: number, last: number][] {
     }
     return [Number(first), Number(last)];
   });
+}
+
+function parseRenaming(text: string, earlier: RowOptions['rename'] = []): NonNullable<RowOptions['rename']> {
+  const [, field, column] = /^(.+)=([^=]+)$/s.exec(text) ?? [];
+  if (field !== undefined && column !== undefined) return [...earlier, [field, column]];
+  throw new UsageError(`--rename expects a field and a column, such as "Customer No=id", got "${text}"`);
 }
 
 function parseYear(text: string): number {

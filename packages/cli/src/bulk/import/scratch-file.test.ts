@@ -18,7 +18,8 @@ test('scratch file: copies and spilled keys have no names that a killed process 
   copy.append(rows);
   let duplicates = 0;
   using keys = new DuplicateKeys(() => duplicates++, 200_000);
-  for (let line = 0; line < 900; line++) keys.add(utf8(`${line % 800}`.padEnd(4000)), { file: 0, line, sizeBytes: 1 });
+  for (let line = 0; line < 900; line++)
+    keys.add(utf8(`${line % 800}`.padEnd(4000)), { file: 0, line, sizeBytes: 1, checksum: 0 });
   assert.deepEqual(readdirSync(directory.path), []);
   await keys.finish();
   assert.equal(duplicates, 100);
