@@ -1,6 +1,6 @@
 // biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** JavaScript values of every kind, and what a column of each type must return for those that it accepts. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 class Money {
   readonly #cents = 250;

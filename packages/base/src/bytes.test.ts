@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   compareBytes,
   concatBytes,
@@ -24,8 +24,8 @@ const keys = fc.uint8Array({ maxLength: 12 });
 const closeKeys = fc.array(fc.constantFrom(0, 1, 0x7f, 0x80, 0xff), { maxLength: 5 }).map((b) => Uint8Array.from(b));
 
 describe('order', () => {
-  test('compareBytes: unsigned, shorter first on a tie, as Buffer.compare', () => {
-    fc.assert(
+  test('compareBytes: unsigned, shorter first on a tie, as Buffer.compare', async () => {
+    await fc.assert(
       fc.property(closeKeys, closeKeys, (a, b) => {
         assert.equal(Math.sign(compareBytes(a, b)), Buffer.compare(a, b));
         assert.equal(equalBytes(a, b), Buffer.compare(a, b) === 0);
@@ -33,8 +33,8 @@ describe('order', () => {
     );
   });
 
-  test('latin1: strings have the order of their bytes', () => {
-    fc.assert(
+  test('latin1: strings have the order of their bytes', async () => {
+    await fc.assert(
       fc.property(closeKeys, closeKeys, (a, b) => {
         const [x, y] = [latin1(a), latin1(b)];
         assert.equal(x < y ? -1 : x > y ? 1 : 0, Buffer.compare(a, b));
@@ -44,8 +44,8 @@ describe('order', () => {
 });
 
 describe('prefixes', () => {
-  test('startsWith: as comparing the head', () => {
-    fc.assert(
+  test('startsWith: as comparing the head', async () => {
+    await fc.assert(
       fc.property(closeKeys, closeKeys, (bytes, prefix) => {
         const expected = Buffer.compare(bytes.subarray(0, prefix.length), prefix) === 0;
         assert.equal(startsWith(bytes, prefix), expected);
@@ -54,8 +54,8 @@ describe('prefixes', () => {
     assert.equal(startsWith(utf8('ab'), utf8('abc')), false);
   });
 
-  test('prefixEnd: a key is below it exactly when it is below or has the prefix', () => {
-    fc.assert(
+  test('prefixEnd: a key is below it exactly when it is below or has the prefix', async () => {
+    await fc.assert(
       fc.property(closeKeys, closeKeys, (prefix, key) => {
         const end = prefixEnd(prefix);
         const below = end.length === 0 || compareBytes(key, end) < 0;
@@ -74,8 +74,8 @@ describe('prefixes', () => {
 });
 
 describe('text forms', () => {
-  test('latin1 and fromLatin1 are inverse for every byte, also on a part', () => {
-    fc.assert(fc.property(keys, (bytes) => assert.deepEqual(fromLatin1(latin1(bytes)), bytes)));
+  test('latin1 and fromLatin1 are inverse for every byte, also on a part', async () => {
+    await fc.assert(fc.property(keys, (bytes) => assert.deepEqual(fromLatin1(latin1(bytes)), bytes)));
     const all = Uint8Array.from({ length: 256 }, (_, i) => i);
     assert.deepEqual(fromLatin1(latin1(all)), all);
     assert.equal(latin1(utf8('abcdef'), 2, 4), 'cd');
@@ -91,10 +91,10 @@ describe('text forms', () => {
     assert.deepEqual(target, new Uint8Array([0x2e, 0x61, 0xff, 0x2e]));
   });
 
-  test('hex: upper case out, either case in, of a view too', () => {
+  test('hex: upper case out, either case in, of a view too', async () => {
     assert.equal(toHex(new Uint8Array([1, 0, 0xab, 0xff]).subarray(2)), 'ABFF');
     assert.deepEqual(fromHex('aBfF'), new Uint8Array([0xab, 0xff]));
-    fc.assert(fc.property(keys, (bytes) => assert.deepEqual(fromHex(toHex(bytes)), bytes)));
+    await fc.assert(fc.property(keys, (bytes) => assert.deepEqual(fromHex(toHex(bytes)), bytes)));
   });
 
   test('hex: anything else is undefined', () => {
@@ -118,10 +118,10 @@ test('concatBytes and copyBytes: the results are owned', () => {
   assert.equal(concatBytes().length, 0);
 });
 
-test('copyInto: short or long, from and to shared memory, it changes just what set does', () => {
+test('copyInto: short or long, from and to shared memory, it changes just what set does', async () => {
   const memory = (isShared: boolean) => new Uint8Array(isShared ? new SharedArrayBuffer(3000) : new ArrayBuffer(3000));
   const place = fc.nat(20);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.boolean(), fc.boolean(), place, place, fc.nat(2000), (fromShared, toShared, from, to, length) => {
       const source = memory(fromShared).subarray(from, from + length);
       for (let i = 0; i < length; i++) source[i] = (i % 251) + 1;

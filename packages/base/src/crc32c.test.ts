@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { utf8 } from './bytes.ts';
 import { crc32c, crc32cByTables } from './crc32c.ts';
 
@@ -17,8 +17,8 @@ for (const [name, bytes, checksum] of vectors) {
   test(`crc32c: ${name}`, () => assert.equal(crc32c(bytes), checksum));
 }
 
-test('crc32c: a subrange and an incremental checksum match the one-shot result', () => {
-  fc.assert(
+test('crc32c: a subrange and an incremental checksum match the one-shot result', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(60), fc.nat(60), (bytes, x, y) => {
       const [start, end] = [Math.min(x, y, bytes.length), Math.min(Math.max(x, y), bytes.length)];
       assert.equal(crc32c(bytes, start, end), crc32c(bytes.slice(start, end)));

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Heap } from './heap.ts';
 
-test('heap: any mix of pushes and pops gives what a sorted list gives', () => {
+test('heap: any mix of pushes and pops gives what a sorted list gives', async () => {
   const steps = fc.array(fc.option(fc.integer({ min: 0, max: 20 }), { nil: 'pop' as const }), { maxLength: 100 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (history) => {
       const heap = new Heap<number>((a, b) => a < b);
       const model: number[] = [];

@@ -24,27 +24,23 @@ test('text file: UTF-8 with and without a byte-order mark, and the line ends of 
   assert.equal(decodeTextFile(new Uint8Array(0), 'x'), '');
 });
 
-test('text file: UTF-16 is rejected by name, in either byte order and with or without a mark', () => {
+test('text file: UTF-16 is rejected, in either byte order and with or without a mark', () => {
   for (const mark of ['\ufeff', '']) {
     const little = Buffer.from(mark + TEXT, 'utf16le');
     for (const bytes of [little, Buffer.from(little).swap16()]) {
-      assert.equal(refusal(bytes), 'x.toml: the file is UTF-16, not UTF-8: save it as UTF-8');
+      assert.match(refusal(bytes), /^x\.toml:\d: the file is not UTF-8 text: save it as UTF-8$/);
     }
   }
   const utf32 = new Uint8Array(new Uint32Array([0xfeff, 0x61, 0x3d]).buffer);
-  assert.match(refusal(utf32), /^x\.toml: the file is UTF-32/);
+  assert.match(refusal(utf32), /^x\.toml:1: the file is not UTF-8/);
 });
 
-test('text file: a Windows-1252 byte is rejected with its line, its character and the fix', () => {
-  assert.equal(
-    refusal(Buffer.from(TEXT, 'latin1')),
-    'x.toml:2: byte E9 is not UTF-8; in Windows-1252, which the file may be in, it is "é": save the file as UTF-8',
-  );
-  assert.match(refusal(Buffer.from('name = \x93a\x94', 'latin1')), /^x\.toml:1: byte 93 .* it is "“"/);
+test('text file: a Windows-1252 byte is rejected with its line and the fix', () => {
+  assert.equal(refusal(Buffer.from(TEXT, 'latin1')), 'x.toml:2: the file is not UTF-8 text: save it as UTF-8');
 });
 
 test('text file: binary data is rejected with the line of the first NUL', () => {
-  assert.equal(refusal(utf8('a\nb\0c')), 'x.toml:2: found a NUL byte: this is not a text file');
+  assert.equal(refusal(utf8('a\nb\0c')), 'x.toml:2: the file is not UTF-8 text: save it as UTF-8');
 });
 
 test('PEM file: whitespace around lines is trimmed, and unexpected content is named', () => {

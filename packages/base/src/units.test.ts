@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatDurationMs, formatSize, parseDurationMs, parseSize } from './units.ts';
 
 describe('sizes', () => {
@@ -45,9 +45,9 @@ describe('durations', () => {
     test(`"${text}" is not a duration`, () => assert.equal(parseDurationMs(text), undefined));
   }
 
-  test('formatDurationMs: what it prints reads back as the same', () => {
+  test('formatDurationMs: what it prints reads back as the same', async () => {
     assert.deepEqual([0, 1500, 5_400_000, 0.25].map(formatDurationMs), ['0s', '1s500ms', '1h30m', '250us']);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(10 ** 10), (us) => {
         const ms = us / 1000;
         assert.ok(Math.abs((parseDurationMs(formatDurationMs(ms)) ?? Number.NaN) - ms) < 1e-6);

@@ -123,9 +123,9 @@ test('cli: --config-check names file and line, and lists the keys without effect
       assert.equal(await check(command, '[log]\nlevel = "loud"\n'), 2);
       assert.match(err, /^tessera: .*x\.toml:2: log\.level:? must be one of [^\n]*\n$/);
       assert.equal(await check(command, Buffer.from('\ufeff[log]\n', 'utf16le')), 2);
-      assert.match(err, /x\.toml: the file is UTF-16[^\n]*\n$/);
+      assert.match(err, /x\.toml:1: the file is not UTF-8[^\n]*\n$/);
       assert.equal(await check(command, Buffer.from('[log]\n# caf\xe9\n', 'latin1')), 2);
-      assert.match(err, /x\.toml:2: byte E9 is not UTF-8; in Windows-1252[^\n]*\n$/);
+      assert.match(err, /x\.toml:2: the file is not UTF-8[^\n]*\n$/);
     }
     const tls = '[security]\nca-path = "/nope/ca.pem "\ncert-path = "c"\nkey-path = "k"\n';
     assert.equal(await check('store', tls), 2);

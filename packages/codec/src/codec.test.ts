@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareBytes, concatBytes, fromHex, Prng, toHex, utf8 } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   briefDataKey,
   CodecError,
@@ -48,8 +48,8 @@ test('memcomparable bytes: the known vectors', () => {
   }
 });
 
-test('memcomparable bytes: order and content survive, whatever follows', () => {
-  fc.assert(
+test('memcomparable bytes: order and content survive, whatever follows', async () => {
+  await fc.assert(
     fc.property(bytes(), bytes(), bytes(9), (a, b, tail) => {
       const encoded = encodeBytes(a);
       const order = Math.sign(compareBytes(a, b));
@@ -62,11 +62,11 @@ test('memcomparable bytes: order and content survive, whatever follows', () => {
   );
 });
 
-test('memcomparable bytes: malformed input is rejected', () => {
+test('memcomparable bytes: malformed input is rejected', async () => {
   for (const bad of ['', '00', '6162630000000000ff', '6162630000000000f6', '6162630000000100fa']) {
     assert.throws(() => decodeBytes(hex(bad)), CodecError, bad);
   }
-  fc.assert(
+  await fc.assert(
     fc.property(bytes(30), (noise) => {
       try {
         assert.deepEqual(encodeBytes(decodeBytes(noise)), noise.subarray(0, encodedBytesEnd(noise)));
@@ -77,11 +77,11 @@ test('memcomparable bytes: malformed input is rejected', () => {
   );
 });
 
-test('fixed numbers: desc orders backwards, halves and bigint agree', () => {
+test('fixed numbers: desc orders backwards, halves and bigint agree', async () => {
   const five = new Uint8Array(8);
   writeU64Desc(five, 0, 5n);
   assert.equal(toHex(five), 'FFFFFFFFFFFFFFFA');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.bigInt(0n, 2n ** 64n - 1n), (value) => {
       const a = new Uint8Array(9);
       const b = new Uint8Array(9);
@@ -91,7 +91,7 @@ test('fixed numbers: desc orders backwards, halves and bigint agree', () => {
       assert.equal(readU64Desc(a, 1), value);
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (value) => {
       const target = new Uint8Array(8);
       writeU64Number(target, 0, value);
@@ -100,8 +100,8 @@ test('fixed numbers: desc orders backwards, halves and bigint agree', () => {
   );
 });
 
-test('timestamps: parts survive', () => {
-  fc.assert(
+test('timestamps: parts survive', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(2 ** 31).map((n) => n * 4096 + 7),
       fc.nat(2 ** 18 - 1),
@@ -124,8 +124,8 @@ test('raw values: forms of the three API versions', () => {
   assert.equal(decodeRawValue('V2', V2_TOMBSTONE).deleted, true);
 });
 
-test('raw values: round trip, and expiry hides at its second', () => {
-  fc.assert(
+test('raw values: round trip, and expiry hides at its second', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom('V1', 'V1ttl', 'V2'), bytes(), fc.nat(), (api, value, ttl) => {
       const expiry = api === 'V1' ? 0 : ttl;
       const stored = encodeRawValue(api, value, expiry);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compareBytes, concatBytes, fromHex, toHex, utf8 } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   CodecError,
   decodeLockRecord,
@@ -144,19 +144,21 @@ test('write record: a fence at or below the read timestamp hides it', () => {
   }
 });
 
-test('records: encoding and decoding round-trip', () => {
-  fc.assert(fc.property(anyLock, (lock) => assert.deepEqual(decodeLockRecord(encodeLockRecord(lock)), lock)));
-  fc.assert(fc.property(anyWrite, (write) => assert.deepEqual(decodeWriteRecord(encodeWriteRecord(write)), write)));
+test('records: encoding and decoding round-trip', async () => {
+  await fc.assert(fc.property(anyLock, (lock) => assert.deepEqual(decodeLockRecord(encodeLockRecord(lock)), lock)));
+  await fc.assert(
+    fc.property(anyWrite, (write) => assert.deepEqual(decodeWriteRecord(encodeWriteRecord(write)), write)),
+  );
 });
 
-test('write record: the fast path for short values agrees with full decoding', () => {
+test('write record: the fast path for short values agrees with full decoding', async () => {
   const plain = { ...WRITE_DEFAULTS, kind: 'put' as const };
-  fc.assert(
+  await fc.assert(
     fc.property(u64(), bytes(255), (startTs, shortValue) => {
       assert.deepEqual(plainShortValue(encodeWriteRecord({ ...plain, startTs, shortValue })), shortValue);
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(anyWrite, (write) => {
       const found = plainShortValue(encodeWriteRecord(write));
       if (found !== undefined) assert.deepEqual({ ...plain, startTs: write.startTs, shortValue: found }, write);
@@ -167,7 +169,7 @@ test('write record: the fast path for short values agrees with full decoding', (
   }
 });
 
-test('records: arbitrary and corrupt bytes either decode or throw a CodecError', () => {
+test('records: arbitrary and corrupt bytes either decode or throw a CodecError', async () => {
   const tame = (decode: (b: Uint8Array) => unknown, input: Uint8Array): void => {
     try {
       decode(input);
@@ -175,7 +177,7 @@ test('records: arbitrary and corrupt bytes either decode or throw a CodecError',
       assert.ok(thrown instanceof CodecError, String(thrown));
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), fc.constantFrom(0x50, 0x44, 0x4c, 0x53, 0x52), (tail, kind) => {
       const input = concatBytes(new Uint8Array([kind]), tail);
       tame(decodeLockRecord, input);
@@ -183,7 +185,7 @@ test('records: arbitrary and corrupt bytes either decode or throw a CodecError',
     }),
     { numRuns: 1000 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(anyLock, fc.nat(), (lock, cut) => {
       const whole = encodeLockRecord(lock);
       tame(decodeLockRecord, whole.subarray(0, cut % whole.length));
@@ -196,8 +198,8 @@ test('lock record: a list longer than the record costs no memory', () => {
   assert.throws(() => decodeLockRecord(hex('50 ff')), CodecError);
 });
 
-test('versioned keys: newer versions of a key come first and keys do not mix', () => {
-  fc.assert(
+test('versioned keys: newer versions of a key come first and keys do not mix', async () => {
+  await fc.assert(
     fc.property(bytes(20), bytes(20), u64(), u64(), (a, b, s, t) => {
       const [x, y] = [versionedKey(txnDataKey(a), s), versionedKey(txnDataKey(b), t)];
       const order = Math.sign(compareBytes(a, b)) || (s > t ? -1 : s < t ? 1 : 0);

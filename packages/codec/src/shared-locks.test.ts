@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes, utf8 } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   CodecError,
   decodeLock,
@@ -41,9 +41,9 @@ test('shared locks: known bytes', () => {
   assert.deepEqual(decodeLock(hex(first)), holder(5n));
 });
 
-test('shared locks: behave as a set of holders, read from bytes or not', () => {
+test('shared locks: behave as a set of holders, read from bytes or not', async () => {
   const change = fc.record({ startTs: fc.bigInt({ min: 1n, max: 9n }), remove: fc.boolean(), reread: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 30 }), fc.boolean(), (changes, closed) => {
       let locks = closed ? SharedLocks.NONE.closed() : SharedLocks.NONE;
       const model = new Map<bigint, LockRecord>();
@@ -69,7 +69,7 @@ test('shared locks: behave as a set of holders, read from bytes or not', () => {
   );
 });
 
-test('shared locks: invalid bytes throw a CodecError', () => {
+test('shared locks: invalid bytes throw a CodecError', async () => {
   const first = '53 04706b 05 b817';
   for (const bad of [
     '48 69',
@@ -85,7 +85,7 @@ test('shared locks: invalid bytes throw a CodecError', () => {
   assert.throws(() => decodeLockRecord(hex('48 68 00')), CodecError);
   assert.throws(() => SharedLocks.decode(encodeLockRecord(holder(5n))), CodecError);
   const whole = Uint8Array.from(shared(holder(5n), holder(7n)).encode());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat({ max: whole.length }), fc.uint8Array({ maxLength: 20 }), (cut, tail) => {
       try {
         const read = decodeLock(concatBytes(whole.subarray(0, cut), tail));

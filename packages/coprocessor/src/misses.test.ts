@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RowReader } from './executors/range-scanner.ts';
 import { openRequest } from './request.ts';
 import {
@@ -63,8 +63,8 @@ function answerOf(type: number, data: Uint8Array, ranges: readonly KeyRange[], r
 }
 
 for (const [name, type, data] of REQUESTS) {
-  test(`misses: ${name}: cache misses do not change the result`, () => {
-    fc.assert(
+  test(`misses: ${name}: cache misses do not change the result`, async () => {
+    await fc.assert(
       fc.property(tables, MISSES, (table, stream) => {
         const reader = missingReader(table.stored.reader(), () => stream.next().value === true);
         const ranges = name.startsWith('an index') ? [INDEX_RANGE] : rangesOf(table.spans);

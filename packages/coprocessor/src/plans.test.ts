@@ -7,7 +7,7 @@ import type { Decimal } from '@tessera/datum/decimal';
 import { readRows } from '@tessera/datum/index';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import * as tipb from '@tessera/proto/tipb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { buildPlan } from './executors/plan.ts';
 import type { RowReader } from './executors/range-scanner.ts';
 import { openRequest } from './request.ts';
@@ -128,8 +128,8 @@ function valueOfCell(cell: Uint8Array | undefined, kind: Kind): PlainValue {
 
 const scanned = ({ rows }: RandomTable, desc: boolean): readonly PlainRow[] => (desc ? rows.toReversed() : rows);
 
-test('plans: random plans match the reference implementation in both encodings', () => {
-  fc.assert(
+test('plans: random plans match the reference implementation in both encodings', async () => {
+  await fc.assert(
     fc.property(tables, ANY_STEPS, fc.boolean(), (table, chosen, desc) => {
       const steps = stepsOf(TABLE_COLUMNS, chosen);
       const asked = { steps, desc, ranges: rangesOf(table.spans), reader: table.stored.reader() };
@@ -148,11 +148,11 @@ test('plans: random plans match the reference implementation in both encodings',
   );
 });
 
-test('plans: random plans give the same result over an index, despite cache misses', () => {
+test('plans: random plans give the same result over an index, despite cache misses', async () => {
   // The index orders rows by all of its columns.
   const [order] = stepsOf(INDEX_COLUMNS, [{ kind: 'topN', first: 0, second: 0, size: 1e6, flag: false }]) as [PlanStep];
   const chosen = ANY_STEPS.filter((some) => some.length > 0);
-  fc.assert(
+  await fc.assert(
     fc.property(tables, chosen, MISSES, fc.boolean(), (table, some, stream, desc) => {
       const steps = stepsOf(INDEX_COLUMNS, some);
       const reader = missingReader(table.stored.reader(), () => stream.next().value === true);
@@ -164,28 +164,33 @@ test('plans: random plans give the same result over an index, despite cache miss
   );
 });
 
-test('plans: the batch size does not change the result', () => {
-  fc.assert(
-    fc.property(tables, ANY_STEPS, fc.infiniteStream(fc.integer({ min: 1, max: 50 })), (table, chosen, sizes) => {
-      const steps = stepsOf(TABLE_COLUMNS, chosen);
-      const asked = { steps, ranges: rangesOf(table.spans), reader: table.stored.reader() };
-      const request = tipb.DAGRequest.decode(planOf(asked));
-      const context = new EvalContext(configOf(request, PORTS));
-      const { root } = buildPlan(request.executors, { ...asked, context, nowMs: () => 0, pagingSize: 0 });
-      const sink = new ByteSink();
-      for (let isLast = false; !isLast;) {
-        const batch = complete(root.nextBatch(sizes.next().value));
-        complete(batch.writeDatums(request.outputOffsets, context, sink));
-        isLast = batch.isLast;
-      }
-      assert.deepEqual(rowsOf([{ rowsData: sink.take() }], steps), expected(table.rows, steps));
-    }),
+test('plans: the batch size does not change the result', async () => {
+  await fc.assert(
+    fc.property(
+      tables,
+      ANY_STEPS,
+      fc.iterator(fc.integer({ min: 1, max: 50 }), { minLength: Infinity }),
+      (table, chosen, sizes) => {
+        const steps = stepsOf(TABLE_COLUMNS, chosen);
+        const asked = { steps, ranges: rangesOf(table.spans), reader: table.stored.reader() };
+        const request = tipb.DAGRequest.decode(planOf(asked));
+        const context = new EvalContext(configOf(request, PORTS));
+        const { root } = buildPlan(request.executors, { ...asked, context, nowMs: () => 0, pagingSize: 0 });
+        const sink = new ByteSink();
+        for (let isLast = false; !isLast;) {
+          const batch = complete(root.nextBatch(sizes.next().value as number));
+          complete(batch.writeDatums(request.outputOffsets, context, sink));
+          isLast = batch.isLast;
+        }
+        assert.deepEqual(rowsOf([{ rowsData: sink.take() }], steps), expected(table.rows, steps));
+      },
+    ),
     { numRuns: 200 },
   );
 });
 
-test('plans: cache misses do not change the result', () => {
-  fc.assert(
+test('plans: cache misses do not change the result', async () => {
+  await fc.assert(
     fc.property(tables, ANY_STEPS, MISSES, fc.nat(20), fc.boolean(), (table, chosen, stream, pagingSize, desc) => {
       const asked = { steps: stepsOf(TABLE_COLUMNS, chosen), ranges: rangesOf(table.spans), pagingSize, desc };
       const reader = missingReader(table.stored.reader(), () => stream.next().value === true);
@@ -224,8 +229,8 @@ function merged(parts: readonly PlainRow[], steps: readonly PlanStep[]): readonl
   return steps.at(-1)?.merge(parts) ?? parts;
 }
 
-test('plans: pages have no gaps or duplicates', () => {
-  fc.assert(
+test('plans: pages have no gaps or duplicates', async () => {
+  await fc.assert(
     fc.property(tables, MERGED_STEPS, fc.integer({ min: 1, max: 40 }), fc.boolean(), (table, chosen, size, desc) => {
       const steps = stepsOf(TABLE_COLUMNS, chosen);
       const found = pagesOf(table, steps, size, desc);
@@ -235,13 +240,13 @@ test('plans: pages have no gaps or duplicates', () => {
   );
 });
 
-test('plans: a page that ends in one executor also ends in all later ones', () => {
+test('plans: a page that ends in one executor also ends in all later ones', async () => {
   const choice = { kind: 'aggregation', first: 0, second: 0, size: 0 } as const;
   const steps = stepsOf(TABLE_COLUMNS, [
     { ...choice, flag: true },
     { ...choice, flag: false },
   ]);
-  fc.assert(
+  await fc.assert(
     fc.property(tables, fc.integer({ min: 1, max: 40 }), (table, size) => {
       // The fourth column is the sum of the counts of all groups.
       const counted = pagesOf(table, steps, size, false).reduce((sum, row) => sum + (row[3] as bigint), 0n);
@@ -250,8 +255,8 @@ test('plans: a page that ends in one executor also ends in all later ones', () =
   );
 });
 
-test('plans: region boundaries do not change the result', () => {
-  fc.assert(
+test('plans: region boundaries do not change the result', async () => {
+  await fc.assert(
     fc.property(tables, MERGED_STEPS, fc.nat(60), (table, chosen, border) => {
       const steps = stepsOf(TABLE_COLUMNS, chosen);
       const spans = [

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ByteSink } from './byte-sink.ts';
 import { ByteSource } from './byte-source.ts';
 import { Decimal } from './decimal.ts';
@@ -55,16 +55,16 @@ function plain(text: string): string {
   return text.includes('.') ? text.replace(/\.?0+$/, '') : text;
 }
 
-test('decimal: parsing and formatting round-trip', () => {
-  fc.assert(
+test('decimal: parsing and formatting round-trip', async () => {
+  await fc.assert(
     fc.property(numbers, (a) => {
       assert.equal(decimalOf(a).toString(), formatModel(a));
     }),
   );
 });
 
-test('decimal: encoding and decoding round-trip', () => {
-  fc.assert(
+test('decimal: encoding and decoding round-trip', async () => {
+  await fc.assert(
     fc.property(numbers, (a) => {
       const sink = new ByteSink();
       decimalOf(a).write(sink);
@@ -75,11 +75,11 @@ test('decimal: encoding and decoding round-trip', () => {
   );
 });
 
-test('decimal: arbitrary bytes either decode to a usable number or are rejected', () => {
+test('decimal: arbitrary bytes either decode to a usable number or are rejected', async () => {
   const shaped = fc.tuple(fc.nat(90), fc.nat(90), fc.uint8Array({ maxLength: 60 })).map(([precision, frac, digits]) => {
     return new Uint8Array([precision, frac, ...digits]);
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 50 }), shaped), (bytes) => {
       let value: Decimal;
       try {
@@ -97,8 +97,8 @@ test('decimal: arbitrary bytes either decode to a usable number or are rejected'
   );
 });
 
-test('decimal: sums, differences, products and comparisons are exact', () => {
-  fc.assert(
+test('decimal: sums, differences, products and comparisons are exact', async () => {
+  await fc.assert(
     fc.property(numbers, numbers, (a, b) => {
       const [first, second] = [decimalOf(a), decimalOf(b)];
       const { x, y, frac } = aligned(a, b);
@@ -115,8 +115,8 @@ test('decimal: sums, differences, products and comparisons are exact', () => {
   );
 });
 
-test('decimal: a quotient is truncated, and quotient and remainder reproduce the dividend', () => {
-  fc.assert(
+test('decimal: a quotient is truncated, and quotient and remainder reproduce the dividend', async () => {
+  await fc.assert(
     fc.property(numbers, numbers, (a, b) => {
       const [first, second] = [decimalOf(a), decimalOf(b)];
       const quotient = divideDecimals(first, second, 4);
@@ -139,8 +139,8 @@ test('decimal: a quotient is truncated, and quotient and remainder reproduce the
   );
 });
 
-test('decimal: rounding agrees with integer arithmetic', () => {
-  fc.assert(
+test('decimal: rounding agrees with integer arithmetic', async () => {
+  await fc.assert(
     fc.property(numbers, fc.integer({ min: -30, max: 20 }), (a, digits) => {
       const value = decimalOf(a);
       const cut = a.frac - digits;
@@ -165,8 +165,8 @@ test('decimal: rounding agrees with integer arithmetic', () => {
   );
 });
 
-test('decimal: shifting the point is equivalent to parsing an exponent', () => {
-  fc.assert(
+test('decimal: shifting the point is equivalent to parsing an exponent', async () => {
+  await fc.assert(
     fc.property(numbers, fc.integer({ min: -20, max: 20 }), (a, shift) => {
       const { value, loss } = shiftDecimal(decimalOf(a), shift);
       const written = parseDecimal(`${formatModel(a)}e${shift}`);
@@ -178,8 +178,8 @@ test('decimal: shifting the point is equivalent to parsing an exponent', () => {
   );
 });
 
-test('decimal: integers round-trip', () => {
-  fc.assert(
+test('decimal: integers round-trip', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), (value) => {
       assert.deepEqual(intOfDecimal(decimalOfInt(value)), { value: intOf(value), loss: 'none' });
     }),

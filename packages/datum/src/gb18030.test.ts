@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { lowerGb18030, upperGb18030 } from './charset-case.ts';
 import { collationOf } from './collation.ts';
 import { ColumnType, FieldType } from './field-type.ts';
@@ -18,8 +18,8 @@ test('gb18030: characters have their standard codes, except where TiKV differs',
   assert.equal(gb18030Code(0x10_ffff), 0xe3329a35);
 });
 
-test('gb18030: every string round-trips, and invalid bytes are rejected', () => {
-  fc.assert(
+test('gb18030: every string round-trips, and invalid bytes are rejected', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       assert.equal(decodeGb18030(encodeGb18030(text)), text);
     }),

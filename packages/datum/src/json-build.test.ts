@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Budget, complete } from './budget.ts';
 import type { Json } from './json.ts';
 import { withChild } from './json-build.ts';
@@ -20,16 +20,16 @@ function check(parent: unknown, place: Span | number, value: unknown, expected: 
   assert.deepEqual([changed.type, changed.value], [jsonOf(expected).type, jsonOf(expected).value]);
 }
 
-test('withChild: gives the bytes of an object that is built with the change', () => {
+test('withChild: gives the bytes of an object that is built with the change', async () => {
   const property = fc.property(fc.dictionary(keys, values), keys, changes, (object, key, value) =>
     check(object, new Span(utf8(key)), value, { ...object, [key]: value }),
   );
-  fc.assert(property, { numRuns: 2000, seed: 1 });
+  await fc.assert(property, { numRuns: 2000, seed: 1 });
 });
 
-test('withChild: gives the bytes of an array that is built with the change', () => {
+test('withChild: gives the bytes of an array that is built with the change', async () => {
   const property = fc.property(fc.array(values, { maxLength: 5 }), fc.nat(6), changes, (array, index, value) =>
     check(array, index, value, value === undefined ? array.toSpliced(index, 1) : array.toSpliced(index, 1, value)),
   );
-  fc.assert(property, { numRuns: 2000, seed: 1 });
+  await fc.assert(property, { numRuns: 2000, seed: 1 });
 });

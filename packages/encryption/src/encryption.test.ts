@@ -138,7 +138,9 @@ test('encryption: a master key file may have surrounding whitespace, and a binar
   await putFile(env.disk, '/keys/first', fromHex(digits) as Uint8Array);
   await assert.rejects(Encryption.open(env, '/data', configOf()), { message: /must be 64 .* it has 32 bytes$/ });
   await putFile(env.disk, '/keys/first', Buffer.from(`\ufeff${digits}`, 'utf16le'));
-  await assert.rejects(Encryption.open(env, '/data', configOf()), { message: /^\/keys\/first: the file is UTF-16/ });
+  await assert.rejects(Encryption.open(env, '/data', configOf()), {
+    message: /^\/keys\/first:1: the file is not UTF-8/,
+  });
 });
 
 test('encryption: enabling it without a master key fails', async () => {

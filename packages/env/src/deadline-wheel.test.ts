@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DeadlineWheel, type WheelEntry } from './deadline-wheel.ts';
 import { ManualClock } from './memory/index.ts';
 
@@ -75,9 +75,9 @@ test('deadline wheel: an idle wheel leaves no timer behind once its last one has
   assert.equal(clock.advanceToNextTimer(), false);
 });
 
-test('deadline wheel: fires exactly what is due under random adds, removes and steps', () => {
+test('deadline wheel: fires exactly what is due under random adds, removes and steps', async () => {
   const step = fc.record({ addMs: fc.integer({ min: 1, max: 30_000 }), remove: fc.nat(9), advanceMs: fc.nat(15_000) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const clock = new ManualClock();
       const wheel = new DeadlineWheel(clock);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { concatBytes, latin1, utf8 } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Flag, PREFACE, Setting } from './http2.ts';
 import { Status } from './status.ts';
 import { BYTES, TEST } from './testing/bytes-service.ts';
@@ -161,10 +161,10 @@ test('flow control: small messages behind a closed window share frames when it o
   assert.ok(sizes(frames).length <= 3, `${sizes(frames).length} frames`);
 });
 
-test('flow control: whatever windows the client grants, it gets the same bytes', () => {
+test('flow control: whatever windows the client grants, it gets the same bytes', async () => {
   const grants = fc.array(fc.tuple(fc.boolean(), fc.integer({ min: 1, max: 30_000 })), { maxLength: 40 });
   const lengths = fc.array(fc.integer({ min: 0, max: 40_000 }), { minLength: 1, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(lengths, grants, fc.integer({ min: 0, max: 70_000 }), (bodies, updates, initial) => {
       const server = new Pushing();
       const peer = server.connect([[Setting.INITIAL_WINDOW_SIZE, initial]]);
@@ -273,9 +273,9 @@ test('flow control: a paused call grants nothing until it is resumed', () => {
   assert.deepEqual(peer.lines(), ['WINDOW_UPDATE 1 100000']);
 });
 
-test('flow control: messages that span chunks and frames arrive whole, in order', () => {
+test('flow control: messages that span chunks and frames arrive whole, in order', async () => {
   const plans = fc.array(fc.integer({ min: 0, max: 150_000 }), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       plans,
       fc.integer({ min: 50, max: 16_384 }),

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { fromHex } from '@tessera/base';
 import { Writer } from '@tessera/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Field } from './field.ts';
 import { HpackDecoder } from './hpack-decoder.ts';
 import { ConstantField, HpackEncoder } from './hpack-encoder.ts';
@@ -169,8 +169,8 @@ const steps = fc.array(
   { maxLength: 200 },
 );
 
-test('HPACK encoder: a decoder sees what was encoded, whatever the limits and evictions', () => {
-  fc.assert(
+test('HPACK encoder: a decoder sees what was encoded, whatever the limits and evictions', async () => {
+  await fc.assert(
     fc.property(steps, (list: readonly Step[]) => {
       const encoder = new HpackEncoder();
       const decoder = new HpackDecoder();

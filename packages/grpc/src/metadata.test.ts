@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { TesseraError, utf8 } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Field, FieldKind } from './field.ts';
 import {
   decodeMessage,
@@ -26,8 +26,8 @@ test('grpc-timeout: units, limits and what is not one', () => {
   }
 });
 
-test('grpc-timeout: what we send is read back as no less and less than a unit more', () => {
-  fc.assert(
+test('grpc-timeout: what we send is read back as no less and less than a unit more', async () => {
+  await fc.assert(
     fc.property(fc.double({ min: 0.001, max: 1e12, noNaN: true }), (timeoutMs) => {
       const read = parseTimeoutMs(formatTimeout(timeoutMs));
       const unit = Math.ceil(timeoutMs) < 1e8 ? 1 : 1000;
@@ -38,11 +38,11 @@ test('grpc-timeout: what we send is read back as no less and less than a unit mo
   );
 });
 
-test('grpc-message: any text survives as printable ASCII', () => {
+test('grpc-message: any text survives as printable ASCII', async () => {
   assert.equal(encodeMessage('plain text'), 'plain text');
   assert.equal(encodeMessage(' a list: '), '%20a list:%20');
   assert.equal(encodeMessage('100% \u{1F980}\n'), '100%25 %F0%9F%A6%80%0A');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       const encoded = encodeMessage(text);
       assert.match(encoded, /^[\x20-\x7e]*$/);

@@ -8,7 +8,7 @@ import test from 'node:test';
 import { concatBytes } from '@tessera/base';
 import type { Network, Socket } from '@tessera/env';
 import { countedTasks, createMemoryEnv } from '@tessera/env/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { GrpcClient } from './client.ts';
 import { Flag, PREFACE } from './http2.ts';
 import { BYTES, TEST } from './testing/bytes-service.ts';
@@ -263,8 +263,8 @@ function run(side: Side, plan: readonly Step[]): void {
   one.finish();
 }
 
-test('windows: a server sends all that the windows allow in every iteration', () => {
-  fc.assert(
+test('windows: a server sends all that the windows allow in every iteration', async () => {
+  await fc.assert(
     fc.property(steps, (plan) => run(new ServerSide(), plan)),
     { seed: 1, numRuns: 100 },
   );
@@ -272,7 +272,7 @@ test('windows: a server sends all that the windows allow in every iteration', ()
 
 test('windows: a client sends all that the windows allow in every iteration', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, async (plan) => run(await ClientSide.connect(), plan)),
+    fc.property(steps, async (plan) => run(await ClientSide.connect(), plan)),
     { seed: 1, numRuns: 100 },
   );
 });

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { after, test } from 'node:test';
-import Keyv from 'keyv';
-import Keyv6 from 'keyv6';
+import Keyv6 from 'keyv';
+import Keyv5 from 'keyv5';
 import tape from 'tape';
 import { scopeOf } from './database.ts';
 import { open } from './index.ts';
@@ -15,8 +15,8 @@ const db = await open(':memory:');
 after(() => db.close());
 
 test('keyv: version 5 stores, iterates over and clears the entries of its own namespace', async () => {
-  const ours = new Keyv({ store: new KeyvTessera(db), namespace: 'ours' });
-  const theirs = new Keyv({ store: new KeyvTessera(db), namespace: 'theirs' });
+  const ours = new Keyv5({ store: new KeyvTessera(db), namespace: 'ours' });
+  const theirs = new Keyv5({ store: new KeyvTessera(db), namespace: 'theirs' });
   await theirs.set('a', 'kept');
   for (const key of ['a', 'b', 'c']) await ours.set(key, { key });
   assert.deepEqual([await ours.delete('c'), await ours.delete('c'), await ours.has('c')], [true, false, false]);

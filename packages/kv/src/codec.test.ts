@@ -12,7 +12,7 @@ import {
   Layout,
   withExpiry,
 } from '@tessera/kv-format';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseLocation } from './location.ts';
 
 const NONE = new Uint8Array();
@@ -25,7 +25,7 @@ function compareParts(a: KeyPart, b: KeyPart): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-test('keys: encoded tuples decode to the same parts and sort like the tuples', () => {
+test('keys: encoded tuples decode to the same parts and sort like the tuples', async () => {
   const part = fc.oneof(
     fc.array(fc.constantFrom(0, 1, 255), { maxLength: 3 }).map((bytes) => Uint8Array.from(bytes)),
     fc.string({ unit: fc.constantFrom('\0', 'a', 'é', '\ufeff', '😀'), maxLength: 3 }),
@@ -46,7 +46,7 @@ test('keys: encoded tuples decode to the same parts and sort like the tuples', (
     const expected = orders.find((order) => order !== 0) ?? a.length - b.length;
     assert.equal(Math.sign(compareBytes(encodeKey(NONE, a), encodeKey(NONE, b))), Math.sign(expected));
   });
-  fc.assert(property, { numRuns: 1000, seed: 1 });
+  await fc.assert(property, { numRuns: 1000, seed: 1 });
   assert.deepEqual(encodeKey(NONE, [-0]), encodeKey(NONE, [0]));
 });
 
@@ -56,7 +56,7 @@ test('keys: parts without an order or an exact encoding are rejected', () => {
   }
 });
 
-test('values: every supported value comes back as it was written', () => {
+test('values: every supported value comes back as it was written', async () => {
   const options = { withBigInt: true, withDate: true, withMap: true, withSet: true } as const;
   const key = fc.oneof(fc.constantFrom('$date', '$$', '__proto__', 'constructor', 'toJSON'), fc.string());
   const values = [
@@ -68,7 +68,7 @@ test('values: every supported value comes back as it was written', () => {
   const property = fc.property(fc.anything({ ...options, key, values }), (value) => {
     assert.ok(fc.stringify(decodeValue(NONE, encodeValue([value]))) === fc.stringify([value]));
   });
-  fc.assert(property, { numRuns: 300, seed: 1 });
+  await fc.assert(property, { numRuns: 300, seed: 1 });
   assert.deepEqual(decodeValue(NONE, encodeValue(runInNewContext('({ at: new Date(5) })'))), { at: new Date(5) });
 });
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { COLUMN_TYPES, readBack, SCALAR, VALUE } from '../../../tests/support/drawn-values.ts';
 import { type Filter, InvalidArgumentError, type Key, op, open } from './index.ts';
 
@@ -41,7 +41,7 @@ test('values: a column returns what it was given, also as a key and in a filter,
     const columns = { v: type === 'json' ? 'int' : type };
     const keyed = await db.table({ name: `k${seed}`, columns, primaryKey: 'v' });
     let accepted = 0;
-    for (const [id, v] of fc.sample(VALUE, { seed, numRuns: 400 }).entries()) {
+    for (const [id, v] of (await fc.sample(VALUE, { seed, numRuns: 400 })).entries()) {
       const expected = { id, v: v };
       if (await accepts(() => table.insert(expected as never))) {
         accepted++;
@@ -66,10 +66,10 @@ test('values: an entry and a raw pair return what they were given, or reject it'
   // Unlike deepEqual, this compares the values of Temporal, and takes a Buffer for its bytes.
   const printed = (value: unknown): string =>
     inspect(value, { depth: null, breakLength: Infinity }).replaceAll('<Buffer 01>', 'Uint8Array(1) [ 1 ]');
-  for (const value of fc.sample(VALUE, { seed: 1, numRuns: 1000 })) {
+  for (const value of await fc.sample(VALUE, { seed: 1, numRuns: 1000 })) {
     if (await accepts(() => db.set('k', value))) assert.equal(printed(await db.get('k')), printed(value));
   }
-  for (const [i, part] of fc.sample(SCALAR, { seed: 2, numRuns: 500 }).entries()) {
+  for (const [i, part] of (await fc.sample(SCALAR, { seed: 2, numRuns: 500 })).entries()) {
     if (await accepts(() => db.set([i, part] as Key, 1))) {
       const key = [i, readBack('datetime', part)];
       assert.deepEqual(await db.list({ prefix: [i] }).all(), [{ key, value: 1 }]);

@@ -1,6 +1,6 @@
 /** In `filter` and `patch`, nothing that was parsed from JSON acts as an operator. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defineTable, type Filter, op } from './index.ts';
 import { startScenarios } from './testing/scenarios.ts';
 
@@ -41,7 +41,7 @@ const { json } = fc.letrec((tie) => ({
 }));
 const BODIES: never[] = [
   undefined,
-  ...fc.sample(json, { numRuns: 150, seed: 1 }).map((one) => JSON.parse(JSON.stringify(one))),
+  ...(await fc.sample(json, { numRuns: 150, seed: 1 })).map((one) => JSON.parse(JSON.stringify(one))),
 ] as never[];
 
 /** Returns undefined if the call is rejected as invalid. */

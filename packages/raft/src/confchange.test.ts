@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   applyChange,
   type Configuration,
@@ -46,8 +46,8 @@ function quorums(configuration: Configuration): number[] {
   return found;
 }
 
-test('confchange: any sequence of changes keeps the configuration valid', () => {
-  fc.assert(
+test('confchange: any sequence of changes keeps the configuration valid', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 20 }), (chain) => {
       let configuration = start;
       const tracker = new Tracker(4, 1000);
@@ -72,8 +72,8 @@ test('confchange: any sequence of changes keeps the configuration valid', () => 
   );
 });
 
-test('confchange: any two quorums of consecutive configurations intersect', () => {
-  fc.assert(
+test('confchange: any two quorums of consecutive configurations intersect', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 8 }), (chain) => {
       let configuration = start;
       for (const step of chain) {
@@ -88,8 +88,8 @@ test('confchange: any two quorums of consecutive configurations intersect', () =
   );
 });
 
-test('confchange: entering and leaving a joint configuration gives the changed voters, demoted ones as learners', () => {
-  fc.assert(
+test('confchange: entering and leaving a joint configuration gives the changed voters, demoted ones as learners', async () => {
+  await fc.assert(
     fc.property(fc.array(single, { maxLength: 6 }), fc.boolean(), (changes, autoLeave) => {
       const entered = enterJoint(start, autoLeave, changes);
       if (entered.kind === 'refused') return;
@@ -111,8 +111,8 @@ test('confchange: entering and leaving a joint configuration gives the changed v
   );
 });
 
-test('confchange: a configuration round-trips through ConfState, and an invalid one is detected', () => {
-  fc.assert(
+test('confchange: a configuration round-trips through ConfState, and an invalid one is detected', async () => {
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 8 }), (chain) => {
       let configuration = start;
       for (const step of chain) {

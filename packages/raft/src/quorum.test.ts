@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { committedIndex, jointCommittedIndex, jointVoteResult, voteResult } from './quorum.ts';
 
 const ids = fc.uniqueArray(fc.integer({ min: 1, max: 12 }), { maxLength: 9 });
@@ -18,16 +18,16 @@ function slowCommitted(voters: readonly number[], acked: Record<string, number>)
   return 0;
 }
 
-test('quorum: the committed index is the largest that a majority holds', () => {
-  fc.assert(
+test('quorum: the committed index is the largest that a majority holds', async () => {
+  await fc.assert(
     fc.property(ids, acks, (voters, acked) => {
       assert.equal(committedIndex(voters, indexer(acked)), slowCommitted(voters, acked));
     }),
   );
 });
 
-test('quorum: a joint index is committed when both sets hold it', () => {
-  fc.assert(
+test('quorum: a joint index is committed when both sets hold it', async () => {
+  await fc.assert(
     fc.property(ids, ids, acks, (incoming, outgoing, acked) => {
       const expected = Math.min(slowCommitted(incoming, acked), slowCommitted(outgoing, acked));
       assert.equal(jointCommittedIndex(incoming, outgoing, indexer(acked)), expected);
@@ -48,9 +48,9 @@ function slowVote(sets: readonly (readonly number[])[], cast: Record<string, boo
   return won === 0 ? 'lost' : 'pending';
 }
 
-test('quorum: a vote is decided when no missing response can change it', () => {
+test('quorum: a vote is decided when no missing response can change it', async () => {
   const few = fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(few, few, votes, (incoming, outgoing, cast) => {
       const map = new Map(Object.entries(cast).map(([id, vote]) => [Number(id), vote]));
       assert.equal(voteResult(incoming, map), slowVote([incoming], cast));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { fromHex, utf8 } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isUtf8Locale, terminal } from '../common/terminal.ts';
 import { escapeBytes, jsonKey, readKey, readValue, unescapeBytes } from './key-text.ts';
 
@@ -26,9 +26,9 @@ test('escaped: printable text is unchanged, and other bytes use the escapes of t
   assert.deepEqual(unescapeBytes('\\xfF\\"\\\''), hex('FF2227'));
 });
 
-test('escaped: arbitrary bytes round-trip, also on an ASCII terminal', () => {
+test('escaped: arbitrary bytes round-trip, also on an ASCII terminal', async () => {
   const bytes = fc.oneof(fc.uint8Array({ maxLength: 12 }), fc.string({ unit: 'binary' }).map(utf8));
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, fc.boolean(), (value, asciiOnly) => {
       terminal.asciiOnly = asciiOnly;
       const shown = escapeBytes(value);
@@ -73,7 +73,7 @@ test('arguments: plain, hex or escaped, or from standard input', async () => {
   input(utf8('\ufeffa\\001\n'));
   assert.deepEqual(await readValue('-', { escaped: true }), hex('6101'));
   input(Buffer.from('\ufeffa', 'utf16le'));
-  await assert.rejects(readValue('-', { escaped: true }), /standard input: the file is UTF-16/);
+  await assert.rejects(readValue('-', { escaped: true }), /standard input:1: the file is not UTF-8/);
 });
 
 test('locale: the first variable that is set determines the encoding, and the default is UTF-8', () => {

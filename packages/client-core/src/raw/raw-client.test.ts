@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import { InvalidArgumentError, RequestRejectedError } from '../common/errors.ts';
 
@@ -185,7 +185,7 @@ test('raw client: agrees with a map under random commands over random regions', 
     fc.record({ kind: fc.constant('batch' as const), keys: fc.array(key) }),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(command, { maxLength: 25 }), async (commands) => {
+    fc.property(fc.array(command, { maxLength: 25 }), async (commands) => {
       const cluster = await TestCluster.start();
       const { raw } = await cluster.client();
       const model = new Map<string, string>();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { latin1, utf8 } from '@tessera/base';
 import * as metapb from '@tessera/proto/metapb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RegionCache } from './region-cache.ts';
 
 const BASE = { clusterId: 7n, apiVersion: 0, requestSource: '' };
@@ -103,10 +103,10 @@ test('region cache: regions without peers or an ID are rejected', () => {
   assert.equal(cache.insert(region(0, '', ''), undefined), undefined);
 });
 
-test('region cache: never overlaps and agrees with a plain list under random inserts', () => {
+test('region cache: never overlaps and agrees with a plain list under random inserts', async () => {
   const border = fc.constantFrom('', 'a', 'b', 'c', 'd', 'e');
   const insert = fc.record({ id: fc.integer({ min: 1, max: 6 }), start: border, end: border, version: fc.nat(4) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(insert, { maxLength: 40 }), (inserts) => {
       const cache = new RegionCache(BASE);
       let model: { id: number; start: string; end: string; version: number }[] = [];

@@ -4,13 +4,13 @@ import { configOf, EvalContext } from '@tessera/datum/context';
 import { parseDecimal } from '@tessera/datum/decimal-conversion';
 import { FieldType } from '@tessera/datum/field-type';
 import * as tipb from '@tessera/proto/tipb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KeyTable, keyWriterOf } from './key-table.ts';
 import { Vector } from './vector.ts';
 
 const DECIMAL = new FieldType({ type: 246 });
 
-test('key table: decimals have the same key exactly if they have the same value', () => {
+test('key table: decimals have the same key exactly if they have the same value', async () => {
   const context = new EvalContext(configOf(new tipb.DAGRequest(), { nowMs: () => 0, randomU32: () => 0 }, () => {}));
   const values = ['0.', '5.', '-5.', '50.', '0.5', '-0.05', '900719925474.099', '9007199254740993.', '1.000000000001'];
   // These have the same words as 5, in other places.
@@ -18,7 +18,7 @@ test('key table: decimals have the same key exactly if they have the same value'
   // Enough trailing zeros turn a scaled value into a wide one.
   const padded = fc.tuple(fc.constantFrom(...values), fc.nat(18));
   const write = keyWriterOf('Decimal', DECIMAL);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(padded, { minLength: 2, maxLength: 30 }), (items) => {
       const table = new KeyTable(context.budget);
       const keys = items.map(([text, zeros]) => {

@@ -4,7 +4,7 @@ import { Prng, utf8 } from '@tessera/base';
 import { configOf, EvalContext, Flag } from '@tessera/datum/context';
 import { Span } from '@tessera/datum/span';
 import * as tipb from '@tessera/proto/tipb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decimalOfText, intOfText, plainNumberOf, realOfText, unsignedOfText } from './text-to-number.ts';
 
 function contextWith(flags: number): EvalContext {
@@ -17,13 +17,13 @@ const spanOf = (text: string): Span => new Span(utf8(text));
 const WARN = Flag.truncateAsWarning | Flag.overflowAsWarning;
 const I64_MAX = 2n ** 63n - 1n;
 
-test('text to number: integers are rounded half away from zero', () => {
+test('text to number: integers are rounded half away from zero', async () => {
   const parts = fc.record({
     units: fc.bigInt(-(10n ** 14n), 10n ** 14n),
     frac: fc.nat(10),
     exponent: fc.integer({ min: -8, max: 4 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(parts, fc.boolean(), ({ units, frac, exponent }, isWritten) => {
       const digits = String(units < 0n ? -units : units).padStart(frac + 1, '0');
       const point = digits.length - frac;

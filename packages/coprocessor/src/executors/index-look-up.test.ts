@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { QueryError } from '@tessera/datum/eval-error';
 import { readRows } from '@tessera/datum/index';
 import * as tipb from '@tessera/proto/tipb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openRequest } from '../request.ts';
 import { TYPES } from '../testing/plan-steps.ts';
 import {
@@ -68,8 +68,8 @@ function answer(
   }
 }
 
-test('index lookup: local rows are read and other entries are returned, despite cache misses', () => {
-  fc.assert(
+test('index lookup: local rows are read and other entries are returned, despite cache misses', async () => {
+  await fc.assert(
     fc.property(tables, MISSES, fc.integer({ min: 1, max: 4 }), (table, stream, share) => {
       const isHere = (id: number): boolean => id % share === 0;
       const misses = (): boolean => stream.next().value === true;
@@ -89,8 +89,8 @@ test('index lookup: local rows are read and other entries are returned, despite 
   );
 });
 
-test('index lookup: later executors receive rows, and each executor has a summary', () => {
-  const [table] = fc.sample(tables, { numRuns: 1, seed: 7 }) as [RandomTable];
+test('index lookup: later executors receive rows, and each executor has a summary', async () => {
+  const [table] = (await fc.sample(tables, { numRuns: 1, seed: 7 })) as [RandomTable];
   const one = { tp: tipb.ExprType.Int64, val: new Uint8Array([128, 0, 0, 0, 0, 0, 0, 1]), fieldType: { tp: 8 } };
   const count = { tp: tipb.ExprType.Count, fieldType: { tp: 8 }, children: [one] };
   const aggregation = { tp: ExecType.TypeAggregation, aggregation: { aggFunc: [count] } };
@@ -108,8 +108,8 @@ test('index lookup: later executors receive rows, and each executor has a summar
   );
 });
 
-test('index lookup: invalid plans are rejected', () => {
-  const [table] = fc.sample(tables, { numRuns: 1, seed: 7 }) as [RandomTable];
+test('index lookup: invalid plans are rejected', async () => {
+  const [table] = (await fc.sample(tables, { numRuns: 1, seed: 7 })) as [RandomTable];
   for (const [changes, text] of [
     [{ executors: [{ ...SCAN, parentIdx: 1 }, LOOK_UP] }, 'one child executor, but got 0'],
     [{ executors: [SCAN, LOOK_UP, LOOK_UP] }, 'child should be TableScan'],

@@ -10,7 +10,7 @@ import { LimitError } from '@tessera/datum/limits';
 import { Span } from '@tessera/datum/span';
 import type { Value } from '@tessera/datum/value';
 import { payloadBytes } from '@tessera/datum/value-size';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { indexOf, lastIndexOf } from '../data/substring-search.ts';
 import {
   adversarialArguments,
@@ -158,8 +158,8 @@ test('functions: binary JSON that contains itself or shares bytes is rejected', 
 const strings = (maxLength: number, ...units: string[]): fc.Arbitrary<string> =>
   fc.string({ unit: fc.constantFrom(...units), maxLength, size: 'max' });
 
-test('substring search: it agrees with indexOf for short and long needles', () => {
-  fc.assert(
+test('substring search: it agrees with indexOf for short and long needles', async () => {
+  await fc.assert(
     fc.property(
       strings(200, 'aaaa', 'aaaa', 'a', 'b'),
       fc.nat(500),
@@ -183,9 +183,9 @@ test('substring search: it agrees with indexOf for short and long needles', () =
   );
 });
 
-test('LIKE: it agrees with the equivalent regular expression', () => {
+test('LIKE: it agrees with the equivalent regular expression', async () => {
   const long = a(9);
-  fc.assert(
+  await fc.assert(
     fc.property(
       strings(6, 'a', '\u00e4', '%', long),
       strings(5, 'a', '\u00e4', '%', '%', '_', '\\%', long),

@@ -7,7 +7,7 @@ import { parseDecimal } from '@tessera/datum/decimal-conversion';
 import { FieldType, TypeFlag } from '@tessera/datum/field-type';
 import type { Value } from '@tessera/datum/value';
 import * as tipb from '@tessera/proto/tipb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Batch, firstRows } from '../expression/batch.ts';
 import { Constant, callFunction, type Expression } from '../expression/expression.ts';
 
@@ -45,10 +45,10 @@ const TYPES: Record<string, fc.Arbitrary<Item>> = {
   ),
 };
 
-test('IN: hashed constants give the result of comparing each item', () => {
+test('IN: hashed constants give the result of comparing each item', async () => {
   for (const [name, item] of Object.entries(TYPES)) {
     const collations = fc.constantFrom(63, -46, -45, -224, -255, -28, -249);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(item, { minLength: 1, maxLength: 9, size: 'max' }), collations, (items, collate) => {
         assert.equal(
           evaluate(name, items, { collate }).result,

@@ -4,7 +4,7 @@ import { decimalOfInt } from '@tessera/datum/decimal-conversion';
 import { ColumnType, FieldType } from '@tessera/datum/field-type';
 import { writeConstant } from '@tessera/datum/index';
 import * as tipb from '@tessera/proto/tipb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** `sum` is a decimal without fractional digits. */
 export type Kind = 'int' | 'text' | 'sum';

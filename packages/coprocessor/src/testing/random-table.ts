@@ -2,7 +2,7 @@
 
 import { ByteSink, writeKeyDatum, writeRow } from '@tessera/datum/index';
 import type { KeyRange } from '@tessera/proto/coprocessor';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RowReader } from '../executors/range-scanner.ts';
 import { type MemoryRow, MemoryRows } from '../memory-rows.ts';
 import { type Columns, type PlainRow, TYPES } from './plan-steps.ts';
@@ -106,7 +106,10 @@ export const tables: fc.Arbitrary<RandomTable> = fc
 class Miss extends Error {}
 
 /** An endless sequence in which true means that a call throws a cache miss. */
-export const MISSES = fc.infiniteStream(fc.integer({ min: 0, max: 3 }).map((chance) => chance === 0));
+export const MISSES = fc.iterator(
+  fc.integer({ min: 0, max: 3 }).map((chance) => chance === 0),
+  { minLength: Infinity },
+);
 
 /** Throws a cache miss whenever `misses` returns true. As in the engine, keys are invalid after the next call. */
 export function missingReader(inner: RowReader, misses: () => boolean): RowReader {

@@ -1,10 +1,10 @@
 /** Reads a text file as a stream: plain or compressed, in the encoding that the file or the user specifies. */
 import { createReadStream } from 'node:fs';
 import { basename } from 'node:path';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { formatSize, UsageError } from '@tessera/base';
-import { ByteReader, decompressed } from './decompress.ts';
+import { decompressed, peek } from './decompress.ts';
 
-const ENCODING_SAMPLE_BYTES = 4096;
 /** The amount of text that format and separator detection see. */
 const HEAD_LENGTH = 1024 * 1024;
 /** The largest default value (8 MiB) fits even if JSON escapes each byte as six characters. */
@@ -116,14 +116,17 @@ async function* decoded(
   name: string,
   encoding: string | undefined,
 ): AsyncGenerator<string> {
-  const reader = new ByteReader(bytes);
-  const sample = await reader.peek(ENCODING_SAMPLE_BYTES);
-  if (['504b0304', 'd0cf11e0'].includes(sample.toString('hex', 0, 4))) {
+  const [head, whole] = await peek(bytes, 4);
+  if (['504b0304', 'd0cf11e0'].includes(head.toString('hex'))) {
     throw new UsageError(`${name} is a spreadsheet or a ZIP archive: save or extract it as CSV first`);
   }
-  const decoder = decoderOf(encoding ?? detectEncoding(sample));
+  const stated = encoding ?? getBOMEncoding(head);
+  if (stated === null && head.subarray(0, 2).includes(0)) {
+    throw new UsageError(`${name} starts with a NUL byte: specify its encoding, such as --encoding utf-16le`);
+  }
+  const decoder = decoderOf(stated ?? 'utf-8');
   let line = 1;
-  for await (const chunk of reader.rest()) {
+  for await (const chunk of whole) {
     let text: string;
     try {
       text = decoder.decode(chunk, { stream: true });
@@ -151,13 +154,4 @@ function decoderOf(encoding: string): InstanceType<typeof TextDecoder> {
   } catch {
     throw new UsageError(`unknown encoding "${encoding}": use a name such as utf-8, windows-1252 or utf-16le`);
   }
-}
-
-/** Recognizes UTF-16 by its byte order mark, or by the zero bytes of ASCII characters from the first one on. */
-function detectEncoding(sample: Uint8Array): string {
-  const [first, second] = sample;
-  if (first === 0xff && second === 0xfe) return 'utf-16le';
-  if (first === 0xfe && second === 0xff) return 'utf-16be';
-  if ((first === 0) === (second === 0)) return 'utf-8';
-  return first === 0 ? 'utf-16be' : 'utf-16le';
 }

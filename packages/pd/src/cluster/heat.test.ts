@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as metapb from '@tessera/proto/metapb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Heat } from './heat.ts';
 import { NO_STATS, type RegionInfo, regionFromMeta } from './region-info.ts';
 import { RegionTree } from './region-tree.ts';
@@ -15,8 +15,8 @@ const report = fc.record({
   seconds: fc.constantFrom(0, 60, 60),
 });
 
-test('heat: write load counts only for the current peers of a region, and once for its leader', () => {
-  fc.assert(
+test('heat: write load counts only for the current peers of a region, and once for its leader', async () => {
+  await fc.assert(
     fc.property(fc.array(report, { maxLength: 30 }), (reports) => {
       const heat = new Heat(new RegionTree());
       const regions = new Map<number, RegionInfo>();

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { IdSet } from './id-set.ts';
 
-test('id set: behaves like a Set under random additions and deletions', () => {
+test('id set: behaves like a Set under random additions and deletions', async () => {
   // Use a few IDs that collide in the hash table, and some large ones.
   const id = fc.oneof(
     fc.nat(20),
     fc.nat(8).map((n) => n * 64),
     fc.constantFrom(2 ** 31, 2 ** 40 + 3, 2 ** 53 - 1),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.boolean(), id), { maxLength: 200 }), (steps) => {
       const [set, model] = [new IdSet(), new Set<number>()];
       for (const [isAdded, one] of steps) {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fromLatin1, silentLogger } from '@tessera/base';
 import { ManualClock, MemoryDisk } from '@tessera/env/memory';
 import * as pdpb from '@tessera/proto/pdpb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { QuietHeartbeat } from './quiet-heartbeat.ts';
 import { RegionCache } from './region-cache.ts';
 import { Regions } from './regions.ts';
@@ -64,7 +64,7 @@ const heartbeat: fc.Arbitrary<pdpb.RegionHeartbeatRequestInit> = fc
 test('quiet heartbeats: the fast path gives the same state as full decoding', async () => {
   let quiet = 0;
   await fc.assert(
-    fc.asyncProperty(fc.array(heartbeat, { minLength: 2, maxLength: 12 }), async (heartbeats) => {
+    fc.property(fc.array(heartbeat, { minLength: 2, maxLength: 12 }), async (heartbeats) => {
       const [short, long] = [await open(), await open()];
       const reader = new QuietHeartbeat((id) => short.tree.byId(id));
       for (const [i, said] of heartbeats.flatMap((one) => [one, one, one]).entries()) {
@@ -94,7 +94,7 @@ test('quiet heartbeats: the fast path gives the same state as full decoding', as
 
 test('quiet heartbeats: a truncated message is rejected or left to the decoder', async () => {
   const regions = await open();
-  const [said] = fc.sample(heartbeat, { numRuns: 1, seed: 1 });
+  const [said] = await fc.sample(heartbeat, { numRuns: 1, seed: 1 });
   const bytes = pdpb.RegionHeartbeatRequest.encode({ ...said, downPeers: [], pendingPeers: [] });
   regions.heartbeat(pdpb.RegionHeartbeatRequest.decode(bytes));
   const reader = new QuietHeartbeat((id) => regions.tree.byId(id));

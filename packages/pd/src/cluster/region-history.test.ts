@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RegionHistory } from './region-history.ts';
 
 const REGIONS = 50;
@@ -17,7 +17,7 @@ function since(history: RegionHistory, index: number): number[] | undefined {
   return heard;
 }
 
-test('region history: a lagging member receives all new changes across leader changes', () => {
+test('region history: a lagging member receives all new changes across leader changes', async () => {
   // There are three members. Each step is either a leader change or a region change that some followers receive.
   const step = fc.oneof(
     fc.record({
@@ -27,7 +27,7 @@ test('region history: a lagging member receives all new changes across leader ch
     }),
     fc.record({ kind: fc.constant('lead' as const), who: fc.nat(2) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const members = [0, 1, 2].map(() => ({ history: new RegionHistory(0), seen: new Map<number, number>() }));
       let [leader, term, version] = [0, 1, 0];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromLatin1 } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ownRegion } from '../testing/own-region.ts';
 import { type RegionInfo, regionFromMeta } from './region-info.ts';
 import { RegionTree } from './region-tree.ts';
@@ -62,8 +62,8 @@ class Model {
   }
 }
 
-test('region tree: puts and lookups match a brute-force model', () => {
-  fc.assert(
+test('region tree: puts and lookups match a brute-force model', async () => {
+  await fc.assert(
     fc.property(fc.array(shape, { maxLength: 30 }), (shapes) => {
       const tree = new RegionTree();
       const model = new Model();
@@ -168,39 +168,43 @@ function live(steps: readonly (readonly [number, number])[]): Life {
   return { reports, last: regions.map(shapeOf) };
 }
 
-test('region tree: late, duplicate and reordered reports of splits and merges converge', () => {
+test('region tree: late, duplicate and reordered reports of splits and merges converge', async () => {
   const step = fc.tuple(fc.integer({ min: 0, max: 7 }), fc.integer({ min: 0, max: 15 }));
-  fc.assert(
-    fc.property(fc.array(step, { maxLength: 40 }), fc.infiniteStream(fc.nat({ max: 1000 })), (steps, chance) => {
-      const { reports, last } = live(steps);
-      const tree = new RegionTree();
-      const late = reports.filter(() => (chance.next().value as number) < 600);
-      for (let left = late.length; left > 0; left--) {
-        const [report] = late.splice((chance.next().value as number) % Math.min(left, 4), 1);
-        assert.ok(report);
-        tree.put(region(report));
-        const known = [...tree.scan('')];
-        for (const [i, { endKey }] of known.entries()) {
-          const next = known[i + 1];
-          if (next !== undefined) assert.ok(endKey !== '' && endKey <= next.startKey, 'two regions overlap');
+  await fc.assert(
+    fc.property(
+      fc.array(step, { maxLength: 40 }),
+      fc.iterator(fc.nat({ max: 1000 }), { minLength: Infinity }),
+      (steps, chance) => {
+        const { reports, last } = live(steps);
+        const tree = new RegionTree();
+        const late = reports.filter(() => (chance.next().value as number) < 600);
+        for (let left = late.length; left > 0; left--) {
+          const [report] = late.splice((chance.next().value as number) % Math.min(left, 4), 1);
+          assert.ok(report);
+          tree.put(region(report));
+          const known = [...tree.scan('')];
+          for (const [i, { endKey }] of known.entries()) {
+            const next = known[i + 1];
+            if (next !== undefined) assert.ok(endKey !== '' && endKey <= next.startKey, 'two regions overlap');
+          }
         }
-      }
-      for (const shape of last) tree.put(region(shape));
-      for (const shape of reports) tree.put(region(shape));
-      assert.deepEqual(tree.holes(), []);
-      assert.deepEqual(
-        [...tree.scan('')].map(({ meta, startKey, endKey = '' }) => [meta.id, startKey, endKey]),
-        last.map(({ id, start, end }) => [id, start, end]),
-      );
-      assert.equal(tree.size, last.length);
-      assert.equal(tree.byStore.loadOf(1).regions, last.length);
-      for (const [i, { id, start }] of last.entries()) {
-        const info = tree.byKey(start);
-        assert.ok(info);
-        assert.deepEqual([info.meta.id, tree.previousOf(start)?.meta.id], [id, last[i - 1]?.id]);
-        assert.equal(tree.after(info)?.meta.id, last[i + 1]?.id);
-      }
-    }),
+        for (const shape of last) tree.put(region(shape));
+        for (const shape of reports) tree.put(region(shape));
+        assert.deepEqual(tree.holes(), []);
+        assert.deepEqual(
+          [...tree.scan('')].map(({ meta, startKey, endKey = '' }) => [meta.id, startKey, endKey]),
+          last.map(({ id, start, end }) => [id, start, end]),
+        );
+        assert.equal(tree.size, last.length);
+        assert.equal(tree.byStore.loadOf(1).regions, last.length);
+        for (const [i, { id, start }] of last.entries()) {
+          const info = tree.byKey(start);
+          assert.ok(info);
+          assert.deepEqual([info.meta.id, tree.previousOf(start)?.meta.id], [id, last[i - 1]?.id]);
+          assert.equal(tree.after(info)?.meta.id, last[i + 1]?.id);
+        }
+      },
+    ),
     { numRuns: 500 },
   );
 });

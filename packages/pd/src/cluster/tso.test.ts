@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LOGICAL_BITS } from '@tessera/codec/timestamp';
 import { ManualClock } from '@tessera/env/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Tso, type TsoConsumer, type TsoError, type TsoEvent } from './tso.ts';
 
 const START_MS = 1_767_225_600_000;
@@ -86,8 +86,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('restart' as const), n: fc.constant(0) }) },
 );
 
-test('tso: timestamps are unique and increasing under clock steps, lost saves and restarts', () => {
-  fc.assert(
+test('tso: timestamps are unique and increasing under clock steps, lost saves and restarts', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
       const fixture = new Fixture();
       const recorder = new Recorder();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as metapb from '@tessera/proto/metapb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type RegionInfo, regionFromMeta } from '../cluster/region-info.ts';
 import { ownRegion } from '../testing/own-region.ts';
 import { planMembers, type Wanted } from './plan.ts';
@@ -62,7 +62,7 @@ function execute(peers: Peer[], leader: { id: number }, order: ReturnType<typeof
 const STORES = [1, 2, 3, 4, 5, 6];
 const members = fc.uniqueArray(fc.constantFrom(...STORES), { minLength: 1, maxLength: 5 });
 
-test('plan: reaches any membership from any other without demoting the leader or removing a voter', () => {
+test('plan: reaches any membership from any other without demoting the leader or removing a voter', async () => {
   const shapes = fc.record({
     from: members,
     learners: fc.nat(7),
@@ -71,7 +71,7 @@ test('plan: reaches any membership from any other without demoting the leader or
     leader: fc.nat(4),
     target: fc.option(fc.nat(4)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(shapes, ({ from, learners, to, wantedLearners, leader, target }) => {
       // The first member is always a voter, so that there is at least one.
       const isVoter = (i: number, mask: number): boolean => i === 0 || ((mask >> i) & 1) === 0;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromLatin1 } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type KeyVersion, MvccKv } from './mvcc-kv.ts';
 
 /** A model that keeps a whole copy of the live keys for every revision. */
@@ -75,8 +75,8 @@ function compactAt(kv: MvccKv, model: Model, at: number): void {
   model.compactRevision = revision;
 }
 
-test('mvcc: every readable revision matches the model, across compactions and a restore', () => {
-  fc.assert(
+test('mvcc: every readable revision matches the model, across compactions and a restore', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), key, key, (steps, from, to) => {
       const kv = new MvccKv();
       const model = new Model();
@@ -122,8 +122,8 @@ test('mvcc: every readable revision matches the model, across compactions and a 
   );
 });
 
-test('mvcc: replaying events from any retained revision rebuilds the current state', () => {
-  fc.assert(
+test('mvcc: replaying events from any retained revision rebuilds the current state', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 40 }), (steps) => {
       const kv = new MvccKv();
       const model = new Model();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OrderedMap } from './ordered-map.ts';
 
 const key = fc.integer({ min: 0, max: 3000 }).map((n) => n.toString(36));
@@ -9,8 +9,8 @@ const operation = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('delete' as const), key, value: fc.constant(0) }) },
 );
 
-test('ordered map: behaves like a sorted list after any sequence of changes', () => {
-  fc.assert(
+test('ordered map: behaves like a sorted list after any sequence of changes', async () => {
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 2500, size: 'max' }), key, key, (operations, a, b) => {
       const map = new OrderedMap<number>();
       const model = new Map<string, number>();

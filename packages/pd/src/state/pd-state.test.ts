@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromLatin1, Prng, TesseraError } from '@tessera/base';
 import { DecodeError } from '@tessera/proto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Command, encodeCommand } from './commands.ts';
 import { PdState } from './pd-state.ts';
 
@@ -31,8 +31,8 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   }),
 );
 
-test('state: a snapshot at any point plus the later commands gives the same state and results', () => {
-  fc.assert(
+test('state: a snapshot at any point plus the later commands gives the same state and results', async () => {
+  await fc.assert(
     fc.property(fc.array(command, { maxLength: 40 }), fc.nat(40), (commands, at) => {
       const straight = new PdState();
       let restored = new PdState();
@@ -48,8 +48,8 @@ test('state: a snapshot at any point plus the later commands gives the same stat
   );
 });
 
-test('state: invalid commands and snapshots are rejected without a crash', () => {
-  fc.assert(
+test('state: invalid commands and snapshots are rejected without a crash', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       for (const decode of [() => PdState.decode(bytes), () => new PdState().apply(bytes)]) {
         try {
@@ -63,8 +63,8 @@ test('state: invalid commands and snapshots are rejected without a crash', () =>
   );
 });
 
-test('state: mutated commands and snapshots with valid checksums are either rejected or applied', () => {
-  const [samples] = fc.sample(fc.array(command, { minLength: 60, maxLength: 60 }), { numRuns: 1, seed: 1 });
+test('state: mutated commands and snapshots with valid checksums are either rejected or applied', async () => {
+  const [samples] = await fc.sample(fc.array(command, { minLength: 60, maxLength: 60 }), { numRuns: 1, seed: 1 });
   const commands = (samples ?? assert.fail()).map(encodeCommand);
   const random = new Prng(1);
   const spoiled = (bytes: Uint8Array): Uint8Array => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HeatMap, type RegionTraffic } from './heat-map.ts';
 import { type Column, combine, KEYS_END, METRICS, quietGroups } from './key-columns.ts';
 
@@ -27,9 +27,9 @@ function sumOf(columns: readonly Pick<Column, 'amounts'>[]): number[] {
   return sums;
 }
 
-test('heat map: sums are kept through splits, merges, grouping and ageing', () => {
+test('heat map: sums are kept through splits, merges, grouping and ageing', async () => {
   const step = fc.record({ afterMs: fc.nat(3 * MINUTE_MS), region: traffic });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
       const map = new HeatMap();
       const reported = METRICS.map(() => 0);
@@ -73,8 +73,8 @@ test('heat map: combining respects the range limit and keeps hot ranges separate
   assert.deepEqual(sumOf([column]), sumOf([source]));
 });
 
-test('heat map: the number of groups does not exceed the limit', () => {
-  fc.assert(
+test('heat map: the number of groups does not exceed the limit', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(100)), fc.integer({ min: 1, max: 20 }), (heats, most) => {
       const groups = quietGroups(Float64Array.from(heats), most);
       assert.ok(groups.length <= most && (heats.length === 0 || groups[0] === 0));

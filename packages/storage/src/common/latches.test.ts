@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
 import { countedTasks } from '@tessera/env/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Latches, type LatchJob } from './latches.ts';
 
 function openLatches(limit: number, deferred: (() => void)[] = []): Latches {
   return new Latches(limit, countedTasks((task) => deferred.push(task)).short);
 }
 
-test('latches: jobs that share a key never overlap, run in order of arrival, and all run', () => {
+test('latches: jobs that share a key never overlap, run in order of arrival, and all run', async () => {
   const keys = fc.array(fc.constantFrom<string>('a', 'b', 'c', 'd'), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(keys, { maxLength: 12 }), fc.array(fc.nat(), { maxLength: 40 }), (jobs, choices) => {
       const latches = openLatches(100);
       const running = new Map<LatchJob, readonly string[]>();

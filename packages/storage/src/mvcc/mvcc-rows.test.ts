@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromUtf8, Prng, utf8 } from '@tessera/base';
 import { BlockMiss } from '@tessera/engine';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MissingSnapshot } from '../txn/testing/missing-snapshot.ts';
 import { TxnFixture } from '../txn/testing/txn-fixture.ts';
 import { MvccRows, readViewOf } from './index.ts';
@@ -35,8 +35,8 @@ function persistently<T>(call: () => T): T {
   }
 }
 
-test('rows: scans and point reads see each row once, despite block misses and pauses', () => {
-  fc.assert(
+test('rows: scans and point reads see each row once, despite block misses and pauses', async () => {
+  await fc.assert(
     fc.property(
       fc.array(changes, { maxLength: 8 }),
       fc.array(calls, { maxLength: 40 }),
@@ -87,9 +87,9 @@ test('rows: scans and point reads see each row once, despite block misses and pa
   );
 });
 
-test('rows: results hold for later reads unless a scanned key has changed since', () => {
+test('rows: results hold for later reads unless a scanned key has changed since', async () => {
   const one = fc.record({ ts: fc.nat({ max: 18 }), backward: fc.boolean(), single: fc.boolean(), seed: fc.nat() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(changes, { maxLength: 8 }), one, (all, { ts, backward, single, seed }) => {
       const store = new TxnFixture();
       const newest = new Map<string, number>();

@@ -4,7 +4,7 @@ import { fromUtf8, utf8 } from '@tessera/base';
 import { CodecError, encodeWriteRecord, TS_MAX, txnDataKey, versionedKey, WRITE_DEFAULTS } from '@tessera/codec';
 import { CF, WriteBatch } from '@tessera/engine';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TxnFixture } from '../txn/testing/txn-fixture.ts';
 import {
   DefaultNotFoundError,
@@ -228,12 +228,12 @@ type Step =
   | { readonly kind: 'put' | 'delete' | 'lock' | 'rollback'; readonly key: number }
   | { readonly kind: 'gc'; readonly key: number };
 
-test('reads: at every timestamp the same as a sorted map of versions, by get and by both scans', () => {
+test('reads: at every timestamp the same as a sorted map of versions, by get and by both scans', async () => {
   const step: fc.Arbitrary<Step> = fc.record({
     kind: fc.constantFrom('put' as const, 'delete' as const, 'lock' as const, 'rollback' as const),
     key: fc.nat(3),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const store = new TxnFixture();
       const model: Map<string, string>[] = [new Map()];

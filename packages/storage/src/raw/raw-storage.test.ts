@@ -4,7 +4,7 @@ import { compareBytes, fromUtf8, silentLogger, utf8 } from '@tessera/base';
 import { Crc64Xor } from '@tessera/codec';
 import { countedTasks, ManualClock } from '@tessera/env/memory';
 import * as tesserapb from '@tessera/proto/tesserapb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { StorageApi } from '../common/api-check.ts';
 import { kvrpcpb } from '../common/messages.ts';
 import { Answer } from '../testing/answer.ts';
@@ -160,9 +160,9 @@ test('raw scan: stays within its region and rejects a start key outside it', () 
   }
 });
 
-test('raw scan: agrees with a sorted map for any range, limit and direction', () => {
+test('raw scan: agrees with a sorted map for any range, limit and direction', async () => {
   const word = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 3 }).map((letters) => letters.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word), word, word, fc.nat(8), fc.boolean(), (keys, start, end, limit, reverse) => {
       const r = rig();
       for (const k of keys) put(r, k, `v${k}`);
@@ -291,7 +291,7 @@ test('raw compare and swap: does not write in a different term than it read in',
   }
 });
 
-test('raw compare and swap: undoes no blind write, in any order of arrivals, reads and commits', () => {
+test('raw compare and swap: undoes no blind write, in any order of arrivals, reads and commits', async () => {
   const step = fc.tuple(
     fc.constantFrom(
       'put',
@@ -307,7 +307,7 @@ test('raw compare and swap: undoes no blind write, in any order of arrivals, rea
     ),
     fc.constantFrom('a', 'b'),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), fc.boolean(), (steps, holdsReads) => {
       const r = rig();
       for (const k of ['a', 'b']) put(r, k, 'held');

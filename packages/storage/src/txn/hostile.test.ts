@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '@tessera/base';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MvccFailure } from '../mvcc/index.ts';
 import { errorNames, mutationsOf, TxnFixture } from './testing/txn-fixture.ts';
 
@@ -120,8 +120,8 @@ const others: fc.Arbitrary<Command> = fc.oneof(
   ),
 );
 
-test('hostile requests: each gets a response, and no stored value is lost', () => {
-  fc.assert(
+test('hostile requests: each gets a response, and no stored value is lost', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof(prewrite, lock, others), { maxLength: 30 }), (commands) => {
       const store = new TxnFixture();
       for (const command of commands) {

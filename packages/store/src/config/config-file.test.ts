@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fromUtf8, utf8 } from '@tessera/base';
 import { replaceFile } from '@tessera/env';
 import { MemoryDisk } from '@tessera/env/memory';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { defaultStoreConfig, parseStoreConfig, sampleStoreConfig } from './config.ts';
 import { updateConfigFile, withConfigValue } from './config-file.ts';
 import { CONFIG_KEYS } from './items.ts';
@@ -28,7 +28,7 @@ test('config file: changes in the sample file read back and leave the rest', asy
     'server.health-feedback-interval': fc.integer({ min: 1, max: 100 }).map((n) => n * 100),
   });
   await fc.assert(
-    fc.asyncProperty(changes, async (change) => {
+    fc.property(changes, async (change) => {
       const disk = new MemoryDisk();
       await replaceFile(disk, '/c.toml', utf8(sampleStoreConfig()));
       await updateConfigFile(disk, '/c.toml', new Map(Object.entries(change)) as never);

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { concatBytes, latin1 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { coreOf } from '../../../../tests/support/client/internals.ts';
 import { TestCluster } from '../../../../tests/support/client/test-cluster.ts';
 import { plainFilter } from '../definition/filter.ts';
@@ -155,7 +155,7 @@ test('query: random queries over random rows match a reference implementation', 
   const run = <T>(answer: Promise<T>): Promise<T> => cluster.until(answer);
   await client.table({ name: 'first', columns: { id: 'int' }, primaryKey: 'id' });
   let tables = 1;
-  const property = fc.asyncProperty(table, fc.array(query, { minLength: 1, maxLength: 8 }), async (given, queries) => {
+  const property = fc.property(table, fc.array(query, { minLength: 1, maxLength: 8 }), async (given, queries) => {
     const { primaryKey, indexes, splits, isInside } = given;
     coreOf(client).limitBatchSize(tables % 4 || undefined);
     const made = await run(

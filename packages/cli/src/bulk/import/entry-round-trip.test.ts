@@ -4,7 +4,7 @@ import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
 import { type Database, open } from '@tessera/kv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { InProcessCluster } from '../../../../../tests/support/in-process-cluster.ts';
 import { runCli } from '../../cli.ts';
 import { terminal } from '../../common/terminal.ts';
@@ -51,7 +51,7 @@ test('entries: export and import keep drawn keys, values and expiry times, howev
   };
   const source = await openApp('source');
   await source.transaction(async (tx) => {
-    for (const { key, value, ttlMs } of fc.sample(ENTRY, { numRuns: 600, seed: 1 }))
+    for (const { key, value, ttlMs } of await fc.sample(ENTRY, { numRuns: 600, seed: 1 }))
       await tx.set(['drawn', ...key], value, { ttlMs });
     await tx.set(['drawn2', 1], { at: new Date(0) });
   });

@@ -54,7 +54,7 @@ test('import: common variants of a CSV file give the same records', async () => 
     `"People" of 2026\n\n${separatedBy(', ')}\n\n,,\n\x1a`,
     PLAIN.replace('id,name,city', 'ID, Name,"City"'),
     Buffer.from(`\ufeff${PLAIN}`, 'utf16le'),
-    Buffer.from(PLAIN, 'utf16le').swap16(),
+    Buffer.from(`\ufeff${PLAIN}`, 'utf16le').swap16(),
     gzipSync(PLAIN),
     Buffer.concat([PLAIN.slice(0, 20), PLAIN.slice(20)].map((part) => zstdCompressSync(part))),
   ];
@@ -95,6 +95,10 @@ test('import: an unreadable file fails with the line and the cause', async () =>
     ['t.csv', 'PK\x03\x04...', /is a spreadsheet/],
     ['t.csv', gzipSync(PLAIN).subarray(0, -9), /corrupt or truncated/],
     ['t.csv', zstdCompressSync(PLAIN).subarray(0, -3), /corrupt or truncated/],
+    ...[gzipSync(PLAIN), zstdCompressSync(PLAIN)].map(
+      (frame) => ['t.csv', Buffer.concat([frame, frame.subarray(0, 1)]), /corrupt or truncated/] as const,
+    ),
+    ['t.csv', Buffer.from(PLAIN, 'utf16le'), /starts with a NUL byte: specify its encoding/],
     ['t.jsonl', `${record}\r{"id"`, /line 2: invalid JSON/],
     ['t.jsonl', `${record}\nnull\n`, /line 2: expected a JSON object, found "null"/],
     ['t.jsonl', record.replace('"b"', 'null'), /line 1: the field "city" is null/],

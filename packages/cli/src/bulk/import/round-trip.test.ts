@@ -8,7 +8,7 @@ import { after, test } from 'node:test';
 import type { Pair } from '@tessera/backup';
 import { toHex, utf8 } from '@tessera/base';
 import { createEncoder, formatOfName } from '@tessera/file-formats';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { terminal } from '../../common/terminal.ts';
 import { OutputFile } from '../export/output-file.ts';
 import { ImportSource } from './import-source.ts';
@@ -56,7 +56,7 @@ for (const extension of ['csv', 'tsv', 'jsonl', 'json', 'pairs', 'txt']) {
     for (const compression of compressions) await roundTrip([], compression, 200);
     // A small record limit moves the chunk boundaries through the records.
     const limits = fc.integer({ min: 200, max: 400 });
-    const property = fc.asyncProperty(pairsOf(format === 'pairs'), fc.constantFrom(...compressions), limits, roundTrip);
+    const property = fc.property(pairsOf(format === 'pairs'), fc.constantFrom(...compressions), limits, roundTrip);
     await fc.assert(property, PARAMETERS);
   });
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fromLatin1, latin1 } from '@tessera/base';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CF } from '../../column-family.ts';
 import { WriteBatch } from '../../write-batch.ts';
 import { Memtable } from '../memtable/memtable.ts';
@@ -11,8 +11,8 @@ import { LoserTree } from './loser-tree.ts';
 /** A small alphabet produces shared prefixes and duplicate keys. */
 const key = fc.string({ unit: fc.constantFrom('a', 'b', '\xff'), maxLength: 9 });
 
-test('loser tree: returns every entry in internal key order, with its shared prefix length', () => {
-  fc.assert(
+test('loser tree: returns every entry in internal key order, with its shared prefix length', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(key, { maxLength: 20 }), { maxLength: 6 }), (runs) => {
       const expected: (readonly [key: string, sequence: number])[] = [];
       let sequence = 1;
