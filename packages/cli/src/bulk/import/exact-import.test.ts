@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { type TestContext, test } from 'node:test';
 import { inspect } from 'node:util';
 import { type Database, InvalidArgumentError, type Key, open } from '@tessera/kv';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { COLUMN_TYPES, SCALAR, VALUE } from '../../../../../tests/support/drawn-values.ts';
 import { InProcessCluster } from '../../../../../tests/support/in-process-cluster.ts';
 import { runCli } from '../../cli.ts';
@@ -61,7 +61,7 @@ importTest(
       const definition = { columns: { k: type === 'json' ? 'text' : type, v: `${type}?` }, primaryKey: 'k' } as const;
       const table = await db.table({ ...definition, name: `t${seed}` });
       await db.transaction(async (tx) => {
-        for (const [i, v] of fc.sample(VALUE, { seed, numRuns: 400 }).entries())
+        for (const [i, v] of (await fc.sample(VALUE, { seed, numRuns: 400 })).entries())
           await table
             .within(tx)
             .upsert({ k: type === 'json' ? `k${i}` : v, v: i % 7 === 0 ? null : v } as never)
@@ -78,7 +78,7 @@ importTest(
     }
     const [source, copy] = [await openApp('source'), await openApp('copy')];
     await source.transaction(async (tx) => {
-      for (const [key, value] of fc.sample(fc.tuple(SCALAR, VALUE), { seed: 1, numRuns: 1000 }))
+      for (const [key, value] of await fc.sample(fc.tuple(SCALAR, VALUE), { seed: 1, numRuns: 1000 }))
         await tx.set(['k', key] as Key, value).catch(unlessInvalid);
     });
     await run(0, 'export', 'e.jsonl', '--app', 'source');
