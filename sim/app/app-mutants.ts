@@ -70,6 +70,12 @@ export const APP_MUTANTS: readonly Mutant[] = [
       }),
   },
   {
+    name: 'transaction-overtakes',
+    what: 'a transaction commits before an earlier write of its keys, which then undoes it',
+    scenario: 'cluster',
+    apply: () => replace(Latches.prototype, 'writeBefore', () => undefined),
+  },
+  {
     name: 'abort-forgotten',
     what: 'later calls on a key do not wait for the request of an aborted write',
     scenario: 'cluster',

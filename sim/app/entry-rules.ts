@@ -86,7 +86,8 @@ export class EntryRules implements Part {
         const isFirst = attempts++ === 0;
         const accessesFirst = prng.chance(0.5);
         if (accessesFirst) await access(entries.within(tx));
-        if (isFirst) await (exists && prng.chance(0.5) ? entries.delete('k') : entries.set('k', 7));
+        if (isFirst)
+          await tx.outside<unknown>(() => (exists && prng.chance(0.5) ? entries.delete('k') : entries.set('k', 7)));
         if (!accessesFirst) await access(entries.within(tx));
         await tx.set(marker, true);
         if (throws) throw new RangeError('the callback fails');

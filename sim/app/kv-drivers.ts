@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { fromUtf8, must, utf8 } from '@tessera/base';
 import { op } from '@tessera/client';
-import type { Entry, KeyPart, Schema } from '@tessera/kv';
+import type { Entry, KeyPart, KvTransaction, Schema } from '@tessera/kv';
 import { KeyvTessera } from '@tessera/kv/keyv';
 import { TesseraLevel } from '@tessera/kv/level';
 import type { Driver, Pairs } from './ordered-calls.ts';
@@ -83,8 +83,14 @@ const ENTRIES: Driver = {
           textOf(value),
         ]);
       },
-      async write([key = 0], value, ttlMs) {
-        if (value === undefined) await entries.delete([partOf(key)]);
+      clear: () => entries.deletePrefix([]),
+      async write([key = 0], value, ttlMs, isLast) {
+        const inTransaction = (tx: KvTransaction): Promise<unknown> =>
+          value === undefined
+            ? entries.within(tx).delete([partOf(key)])
+            : entries.within(tx).set([partOf(key)], shapeOf(value), { ttlMs });
+        if (isLast && prng.chance(0.5)) await app.db.transaction(inTransaction);
+        else if (value === undefined) await entries.delete([partOf(key)]);
         else await entries[prng.chance(0.2) ? 'insert' : 'set']([partOf(key)], shapeOf(value), { ttlMs });
       },
     };
@@ -109,6 +115,7 @@ const KEYV: Driver = {
         );
         return (reverse ? all.toReversed() : all).filter(([key]) => key >= from && key < to).slice(0, limit);
       },
+      clear: () => keyv.clear(),
       async write(keys, value, ttl) {
         if (keys.length === 1) await (value === undefined ? keyv.delete(`${keys}`) : keyv.set(`${keys}`, value, ttl));
         else if (value === undefined) await keyv.deleteMany(keys.map(String));
@@ -135,6 +142,7 @@ const LEVEL: Driver = {
     };
     return {
       write,
+      clear: () => level.clear(),
       read: async (keys) => (keys.length === 1 ? [await level.get(`${keys}`)] : level.getMany(keys.map(String))),
       async list({ from, to, reverse, limit }) {
         const seeks = !reverse && prng.chance(0.5);
@@ -178,7 +186,13 @@ export const TABLE_DRIVER: Driver = {
           .all(app.drawLimits(prng));
         return rows.map(({ id, text }) => [id - first, text]);
       },
-      async write(keys, text) {
+      async write(keys, text, _, isLast) {
+        if (text !== undefined && isLast && prng.chance(0.5)) {
+          const rows = keys.map((key) => ({ id: first + key, text }));
+          return await app.client.transaction((txn) => table.within(txn).upsert(rows), {
+            pessimistic: prng.chance(0.3),
+          });
+        }
         if (text === undefined) return (await table.delete(first + (keys[0] ?? 0), app.drawLimits(prng))) && undefined;
         return await table.upsert(
           keys.map((key) => ({ id: first + key, text })),

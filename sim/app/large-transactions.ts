@@ -109,7 +109,7 @@ export class LargeTransactions implements Part {
     const { client, causes } = app;
     const pessimistic = prng.chance(0.3);
     const work = async (txn: Transaction): Promise<string | undefined> => {
-      const values = await (await client.snapshot(txn.startTs)).batchGet(keys);
+      const values = await (await txn.outside(() => client.snapshot(txn.startTs))).batchGet(keys);
       const existing = keys.filter((_, i) => values[i] !== undefined);
       if (existing.length === 0) return undefined;
       const duplicate = prng.pick(existing);

@@ -71,7 +71,7 @@ class Sequence {
     const written = this.#app.db.transaction(async (tx) => {
       const isFirst = attempts++ === 0;
       await lock.within(tx).check();
-      if (isFirst) await this.#step();
+      if (isFirst) await tx.outside(() => this.#step());
       await tx.set(['fenced', this.#app.id], lock.token);
     });
     this.#check(lock, 'a fenced write', !(await rejects(written, LeaseLostError)));

@@ -21,8 +21,18 @@ export interface Span {
 export interface Keys {
   read(keys: readonly number[]): Promise<Values>;
   list(span: Span): Promise<Pairs>;
-  /** Undefined deletes. A write without an effect, such as the deletion of a missing row, returns false. */
-  write(keys: readonly number[], value: string | undefined, ttlMs: number | undefined): Promise<unknown>;
+  /**
+   * Undefined deletes. A write without an effect, such as the deletion of a missing row, returns false. If it `isLast`, it is
+   * awaited before the next call, so it may be a transaction.
+   */
+  write(
+    keys: readonly number[],
+    value: string | undefined,
+    ttlMs: number | undefined,
+    isLast: boolean,
+  ): Promise<unknown>;
+  /** Deletes all keys, in batches. */
+  clear?(): Promise<unknown>;
   /** A write of a range that is neither atomic nor ordered. After a failure, the keys are not used again. */
   replace?(keys: readonly number[], value: string | undefined): Promise<void>;
 }
@@ -32,7 +42,7 @@ export interface Driver {
   readonly keyCount: number;
   readonly writtenKeysMax: number;
   readonly deletedKeysMax?: number;
-  /** Raw writes are not atomic, and may arrive late after a lost connection. Whole transactions are not ordered. */
+  /** Raw writes are not atomic, and may arrive late after a lost connection. Later calls do not wait for a transaction. */
   readonly kind: 'ordered' | 'raw' | 'transactions';
   hasTtl?(app: AppProcess): boolean;
   open(app: AppProcess, space: number, prng: Prng): Promise<Keys>;
@@ -112,12 +122,18 @@ export class OrderedCalls implements Part {
       const others = prng.chance(0.5) ? 0 : prng.int(0, countMax);
       return [...new Set([hot, ...Array.from({ length: others }, () => prng.int(0, keyCount))])];
     };
+    // A transaction does not wait for earlier reads.
+    let hasRead = false;
     for (let left = prng.int(1, 8); left > 0; left--) {
-      const isWrite = prng.chance(0.65);
-      steps.push(
-        isWrite ? this.#write(app, api, drawKeys(writtenKeysMax), prng) : this.#read(app, api, drawKeys(keyCount)),
-      );
-      if (kind === 'transactions' || prng.chance(0.2)) await steps.at(-1);
+      const isAwaited = kind === 'transactions' || prng.chance(0.25);
+      if (api.clear !== undefined && prng.chance(0.05)) steps.push(this.#clear(app, api.clear));
+      else if (prng.chance(0.65))
+        steps.push(this.#write(app, api, drawKeys(writtenKeysMax), isAwaited && !hasRead, prng));
+      else {
+        hasRead ||= !isAwaited;
+        steps.push(this.#read(app, api, drawKeys(keyCount)));
+      }
+      if (isAwaited) await steps.at(-1);
     }
     steps.push(this.#list(app, api, this.#drawSpan(prng)));
     return await Promise.all(steps);
@@ -135,14 +151,29 @@ export class OrderedCalls implements Part {
     return `v${this.#valueCount++}`.padEnd(prng.pick(VALUE_BYTES.filter((bytes) => bytes * keys <= WRITE_BYTES_MAX)));
   }
 
-  async #write(app: AppProcess, api: Keys, drawn: readonly number[], prng: Prng): Promise<Step | undefined> {
+  async #clear(app: AppProcess, clear: () => Promise<unknown>): Promise<Step> {
+    const call = { isBlocked: false };
+    const { kind } = await app.attempt(() => calls.run(call, clear));
+    app.run.trace.note(`application ${app.id}: clearing ${this.#driver.name} is ${kind}`);
+    const write = { value: undefined, blockedUntilMs: call.isBlocked ? app.nowMs : undefined };
+    // A call that has failed may have committed some of its batches.
+    return (model) => model.write(keysOf(0, this.#driver.keyCount), write, kind === 'ok');
+  }
+
+  async #write(
+    app: AppProcess,
+    api: Keys,
+    drawn: readonly number[],
+    isLast: boolean,
+    prng: Prng,
+  ): Promise<Step | undefined> {
     const value = this.#drawValue(prng, drawn.length);
     const keys = value === undefined ? drawn.slice(0, this.#driver.deletedKeysMax) : drawn;
     const hasTtl = value !== undefined && this.#driver.hasTtl?.(app) === true && prng.chance(0.3);
     const ttlMs = hasTtl ? prng.pick([1000, 6000, 7_200_000]) : undefined;
     const fromMs = app.nowMs;
     const call = { isBlocked: false };
-    const answer = await app.attempt(() => calls.run(call, () => api.write(keys, value, ttlMs)));
+    const answer = await app.attempt(() => calls.run(call, () => api.write(keys, value, ttlMs, isLast)));
     app.run.trace.note(`application ${app.id}: ${this.#driver.name} ${keys} = ${value?.trimEnd()} is ${answer.kind}`);
     if (answer.kind === 'refused') return undefined;
     const toMs = app.nowMs;

@@ -58,7 +58,7 @@ test('program: a flashback makes a concurrent transaction retry, and a watch rep
   let isBack = false;
   await db.transaction(async (txn) => {
     const home = fromUtf8((await txn.get('user/ada')) ?? new Uint8Array(0));
-    if (!isBack) await flashback(db, ts, { prefix: 'user/' });
+    if (!isBack) await txn.outside(() => flashback(db, ts, { prefix: 'user/' }));
     isBack = true;
     await txn.put('user/ada', `${home}, then Rome`);
   });

@@ -122,14 +122,16 @@ for (const [name, { result, change, prepare }] of Object.entries(COMMANDS)) {
 
   test(`range fence: the ${name} waits for a slow commit, and other writers do not wait with it`, () =>
     simulate(async (simulation, open) => {
-      const client = (await split(open)).client();
+      const cluster = await split(open);
+      // The later writes of the command's own client wait for it.
+      const [client, other] = [cluster.client(), await cluster.connect({})];
       const command = await prepare(client, simulation, open);
       const startTs = await client.pd.getTimestamp();
       for (const key of ['a', 'm/1', 'z']) await prewrite(client, startTs, 'a', key, 'slow', 600_000);
       let isDone = false;
       const running = command(client).finally(() => (isDone = true));
       await simulation.sleep(45_000);
-      const txn = await client.begin();
+      const txn = await other.begin();
       await txn.put('m/3', 'unhindered');
       await txn.commit();
       assert.equal(isDone, false);
@@ -236,7 +238,7 @@ test('range fence: a reader sees a deletion wholly or not at all', () =>
     const attempts: unknown[] = [];
     await client.transaction(async (txn) => {
       const first = await txn.get('m/1');
-      if (first !== undefined) await client.deleteRange('m/', 'm0');
+      if (first !== undefined) await txn.outside(() => client.deleteRange('m/', 'm0'));
       attempts.push([first, await txn.get('m/2')]);
     });
     assert.deepEqual(attempts, [[undefined, undefined]]);

@@ -202,4 +202,14 @@ export const BREAKS: readonly Break[] = [
       'Replace `backUp` by `backup`, `over` and `--over` by `allowNonEmpty` and `--allow-non-empty`, `--no-check` by `--no-checksum`, `--table-namespace` by `--app`, `watch.begun` by `watch.startTs`, and the classes `BulkError`, `KeysApartError` and `RefusedError` by `BackupError`, `CrossRegionError` and `RequestRejectedError`. `error.name` is unchanged.',
     findings: ['names: KeysApartError', 'names: RefusedError', 'names: RestoreOptions.over'],
   },
+  {
+    change: "A call from a transaction's callback on the same handle is rejected unless it is part of the transaction.",
+    upgrade: 'Use `tx` or `within(tx)`. If the call is meant to be independent, wrap it in `tx.outside(() => ...)`.',
+    findings: [],
+  },
+  {
+    change: 'A write of a transaction that has failed, and whose error was not handled, fails the commit.',
+    upgrade: 'Await the write, and catch the error if the transaction should continue.',
+    findings: [],
+  },
 ];

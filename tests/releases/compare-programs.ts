@@ -26,7 +26,7 @@ export class ProgramRunner implements Disposable {
 
   async run(program: Program): Promise<ProgramOutcome> {
     if (this.#child?.connected !== true) {
-      // Callbacks that write outside their transaction cause a warning.
+      // In the previous release, callbacks that write outside their transaction cause a warning.
       const execArgv = ['--no-warnings'];
       this.#child = fork(join(import.meta.dirname, 'program.worker.ts'), [this.#root], { execArgv });
       await replyOf(this.#child);

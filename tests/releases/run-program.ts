@@ -183,13 +183,22 @@ class PhaseRun {
       await this.#pause(step.pauseRoundTrips);
       for (const call of step.outside) await this.#runStep(handle, call, own);
     };
+    // The previous release has no `outside`.
+    const outside = (tx: { outside?<T>(work: () => T): T }): Promise<void> => tx.outside?.(meanwhile) ?? meanwhile();
     if (step.mode === 'pessimistic')
-      return db.client.transaction((txn) => users.within(txn).patch(key, SCORE).then(meanwhile), {
-        pessimistic: true,
-      });
+      return db.client.transaction(
+        (txn) =>
+          users
+            .within(txn)
+            .patch(key, SCORE)
+            .then(() => outside(txn)),
+        {
+          pessimistic: true,
+        },
+      );
     const change = (tx: KvTransaction): Promise<unknown> =>
       this.#phase.api === 'table' ? users.within(tx).patch(key, SCORE) : tx.increment([...key]);
-    return db.transaction((tx) => change(tx).then(meanwhile), { isolation: step.mode });
+    return db.transaction((tx) => change(tx).then(() => outside(tx)), { isolation: step.mode });
   }
 }
 

@@ -15,6 +15,7 @@ export const EXPECTED: Readonly<Record<string, string>> = {
   'bank.ts': '70',
   'transfer.ts': '30',
   'serializable.ts': '1',
+  'outside.ts': '[ 1, undefined ]',
   'transactions.ts': 'conflict on color/sky',
   'shared-locks.ts': 'order for Ada',
   'snapshots.ts': 'sun\nrain',

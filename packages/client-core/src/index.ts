@@ -1,6 +1,7 @@
 /** What `client` and `tables` build on. Applications reach it through `client`. */
 export type { BatchSizer } from './common/batch-sizer.ts';
 export { isInCallbackOf, runCallback } from './common/callback-context.ts';
+export { outsideCallbacks, strayCall } from './common/callback-guard.ts';
 export type { ClientCore } from './common/client-core.ts';
 export { copyArgument } from './common/copy-argument.ts';
 export type { DatabaseStamp } from './common/database-stamp.ts';
@@ -33,6 +34,7 @@ export { StoreConnection } from './routing/store-connection.ts';
 export { visitRegions } from './routing/visit-regions.ts';
 export { ContentionManager } from './txn/contention.ts';
 export { type DeleteRangeOptions, deleteRange } from './txn/delete-range.ts';
+export { EarlierWrites } from './txn/earlier-writes.ts';
 export { Footprint } from './txn/footprint.ts';
 export {
   collectGarbage,
@@ -44,6 +46,7 @@ export {
   resolveLocks,
 } from './txn/gc.ts';
 export { GcHolds } from './txn/gc-holds.ts';
+export { InternalClient } from './txn/internal-client.ts';
 export { keyFailure, type Lock } from './txn/key-errors.ts';
 export type { Operation } from './txn/operation.ts';
 export { PipelinedTransaction } from './txn/pipelined-transaction.ts';
@@ -73,6 +76,7 @@ export {
   type TxnScanOptions,
 } from './txn/txn-options.ts';
 export type { WorkSpreader } from './txn/work-spreader.ts';
+export { trackWrites } from './txn/write-tracker.ts';
 export type { Change, DeleteChange, DeleteRangeChange, GapChange, PutChange, RawChange } from './watch/change.ts';
 export type { ChangeReader } from './watch/change-reader.ts';
 export { readChanges, type WatchContext, watchTxn } from './watch/open-watch.ts';

@@ -18,35 +18,34 @@ import {
   copyArgument,
   DirectConnection,
   deleteRange,
-  extraOf,
+  EarlierWrites,
   GC_OPTIONS,
   GcHolds,
   type GcOptions,
   type GcResult,
+  InternalClient,
   type KeySpace,
-  MOVABLE,
   RawClient,
   RESOLVE_LOCKS_OPTIONS,
   type ResolveLocksOptions,
   Router,
   type RunOptions,
   rangeToDelete,
-  readingOf,
   resolveLocks,
-  runTransaction,
-  SNAPSHOT_OPTIONS,
-  Snapshot,
+  type Snapshot,
   type SnapshotOptions,
   StoreConnection,
+  strayCall,
   TXN_V1_KEYS,
   TxnContext,
+  trackWrites,
   V1_KEYS,
   v2Keys,
   type WatchContext,
   watchTxn,
 } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
-import { checkArity, OptionCheck } from '@tessera/client-core/option-check';
+import { checkArgument, checkArity, FUNCTION, OptionCheck } from '@tessera/client-core/option-check';
 import { type Env, type TlsOptions, withScheduler } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { type DirectStore, type Metadata, storeIdentity } from '@tessera/grpc';
@@ -277,6 +276,10 @@ export class Client {
   readonly #ownsPd: boolean;
   #closing: Promise<void> | undefined;
 
+  static {
+    trackWrites(Client.prototype, ['transaction', 'deleteRange'], (client) => client.#txn.core.guard.current);
+  }
+
   constructor(
     env: ClientEnv,
     pd: PdClient,
@@ -347,6 +350,7 @@ export class Client {
     this[PARTS] = {
       context: new ClientContext(env, credentials, keyspaceId, options),
       watching: this.#watching,
+      internal: Object.assign(new InternalClient(this.#txn), { watch: this.watch.bind(this) }),
       derive: (id, changes) =>
         new Client(env, pd, keySpacesOf(id), {
           ...options,
@@ -379,36 +383,30 @@ export class Client {
   // Transactions. Their keys are separate from raw keys.
 
   /** Begins a transaction at the current timestamp. Finish it with `commit` or `rollback`, or use `await using`. */
-  begin(options: BeginOptions = {}): Promise<Transaction> {
-    return beginTransaction(this.#txn, options);
+  async begin(options: BeginOptions = {}): Promise<Transaction> {
+    this.#txn.core.guard.check('begin');
+    return await beginTransaction(this.#txn, options, undefined, EarlierWrites.now(this.#txn));
   }
 
   /**
    * Runs `work` in a transaction and commits it. After a write conflict or another retryable error, `work` runs again
    * in a new transaction, up to `maxAttempts` times, so it must have no side effects outside the transaction. If `work`
-   * throws any other error, the transaction is rolled back and the error is rethrown.
+   * throws any other error, the transaction is rolled back and the error is rethrown. While `work` runs, its other calls
+   * on this client are rejected, unless they are made in {@link Transaction.outside}.
    */
-  transaction<T>(work: (txn: Transaction) => Promise<T>, options: RunOptions = {}): Promise<T> {
-    return runTransaction(this.#txn, work, options ?? {});
+  async transaction<T>(work: (txn: Transaction) => Promise<T>, options: RunOptions = {}): Promise<T> {
+    checkArgument('transaction', 'the first argument', work, FUNCTION);
+    this.#txn.core.guard.check('transaction');
+    return await this[PARTS].internal.transaction((txn) => txn.runCallback(() => work(txn)), options ?? {}, true);
   }
 
   /**
    * Returns a read-only snapshot at the timestamp `ts`, or at the current timestamp if `ts` is undefined. Rejects with
    * {@link InvalidArgumentError} if `ts` is in the future.
    */
-  async snapshot(ts?: bigint, options: SnapshotOptions & CallOptions = {}): Promise<Snapshot> {
-    if (ts !== undefined && typeof ts !== 'bigint') {
-      throw new InvalidArgumentError(
-        `snapshot: the first argument must be a bigint timestamp or undefined, not ${typeof ts}; pass options second`,
-      );
-    }
-    SNAPSHOT_OPTIONS.check('snapshot', options);
-    const context = this.#txn;
-    if (ts !== undefined) await context.checkIssued('snapshot', ts, options);
-    const readTs =
-      ts ?? context.tryTimestamp(options) ?? (await context.timestamp(context.operation('snapshot', options)));
-    if (ts === undefined) return new Snapshot(context, readTs, extraOf(options), readingOf(options), MOVABLE);
-    return new Snapshot(context, ts, { ...extraOf(options), readsHistory: true }, readingOf(options));
+  snapshot(ts?: bigint, options: SnapshotOptions & CallOptions = {}): Promise<Snapshot> {
+    if (this.#txn.core.guard.current !== undefined) return Promise.reject(strayCall('snapshot'));
+    return this[PARTS].internal.snapshot(ts, options);
   }
 
   /** Opens an existing table with its stored definition, for migrations and tools. Opening it writes nothing. */
@@ -426,13 +424,13 @@ export class Client {
     const copy = copyArgument(definition) as AnyDefinition | string;
     // An application that uses no tables does not load their code.
     const { openTable } = await import('@tessera/tables/table');
-    return await openTable(this, this.#txn, copy, options);
+    return await openTable(this[PARTS].internal, this.#txn, copy, options);
   }
 
   /** Lists all tables by name, each with its stored definition and the state of its indexes. */
   async tables(options?: CallOptions): Promise<TableInfo[]> {
     const { listTables } = await import('@tessera/tables/table');
-    return await listTables(this, this.#txn, options);
+    return await listTables(this[PARTS].internal, this.#txn, options);
   }
 
   /**
@@ -442,19 +440,20 @@ export class Client {
    */
   async migrate(migrations: readonly Migration[], options?: MigrateOptions): Promise<string[]> {
     checkArity('migrate', arguments, 2);
+    this.#txn.core.guard.check('migrate');
     const scope: MigrationScope<Transaction> = {
       prefix: '',
       transact: (work) => this.transaction((txn) => work(txn, txn), { maxAttempts: MIGRATION_ATTEMPTS }),
     };
     const { migrate } = await import('@tessera/tables/migrate');
-    return await migrate(this, this.#txn, scope, migrations, options);
+    return await migrate(this[PARTS].internal, this.#txn, scope, migrations, options);
   }
 
   /** Lists the migrations that have been applied or begun, in that order. */
   async migrations(): Promise<MigrationInfo[]> {
     checkArity('migrations', arguments, 0);
     const { listMigrations } = await import('@tessera/tables/migrate');
-    return await listMigrations(this, this.#txn, '');
+    return await listMigrations(this[PARTS].internal, this.#txn, '');
   }
 
   /**
@@ -473,6 +472,7 @@ export class Client {
    */
   async deleteRange(start: Bytes, end: Bytes, options: CallOptions = {}): Promise<void> {
     CALL_OPTIONS.check('deleteRange', options);
+    this.#txn.core.guard.check('deleteRange');
     await deleteRange(this.#txn, rangeToDelete(this.#txn.keys, start, end), options);
   }
 

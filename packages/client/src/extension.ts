@@ -8,6 +8,7 @@ import type {
   CallOptions,
   ClientCore,
   DatabaseStamp,
+  InternalClient,
   PrefetchHint,
   RangeFence,
   ReadKeys,
@@ -33,13 +34,20 @@ import type { RangeCommand } from '@tessera/proto/metapb';
 import type { MigrateOptions, Migration, MigrationInfo, MigrationScope, PlainRow, TableInfo } from '@tessera/tables';
 import type { Client, ClientEnv } from './client.ts';
 import type { KeyLayout } from './client-context.ts';
-import { PARTS } from './client-parts.ts';
+import { type ClientParts, PARTS } from './client-parts.ts';
 import type { Inspector } from './inspector.ts';
 import type { Replication } from './replication.ts';
 
-export { isInCallbackOf, runCallback, visitRegions } from '@tessera/client-core';
+export {
+  isInCallbackOf,
+  outsideCallbacks,
+  runCallback,
+  strayCall,
+  trackWrites,
+  visitRegions,
+} from '@tessera/client-core';
 export type { EntryWalk } from '@tessera/tables';
-export type { KeyLayout, RangeFence };
+export type { InternalClient, KeyLayout, RangeFence };
 
 const txnOf = (client: Client): TxnContext => client[PARTS].watching.txn;
 
@@ -73,26 +81,22 @@ export function portsOf(client: Client): ClientEnv {
 
 /** What the key-value API shares with the tables of its client. */
 export interface SharedServices
-  extends Pick<
-    ClientCore,
-    | 'closed'
-    | 'newUuid'
-    | 'batchSize'
-    | 'newBatchSizer'
-    | 'reserveArguments'
-    | 'onStandaloneWrite'
-    | 'noteStandaloneWrite'
-  > {
+  extends Pick<ClientCore, 'closed' | 'newUuid' | 'batchSize' | 'newBatchSizer' | 'reserveArguments' | 'guard'> {
   /** Converts timestamps to the times by which keys expire. */
   readonly clock: Pick<ClientCore['clock'], 'steadyMs' | 'estimateSteadyMs' | 'calendarMs' | 'toCalendarMs'>;
   /** Runs periodic cleanups. */
   readonly sweeper: Pick<ClientCore['sweeper'], 'schedule' | 'reportTo' | 'finishFirstRun' | 'finishAll'>;
   /** Orders overlapping calls on one key. */
-  readonly order: Pick<ClientCore['order'], 'run'>;
+  readonly order: Pick<ClientCore['order'], 'run' | 'runBatches'>;
 }
 
 export function sharedServicesOf(client: Client): SharedServices {
   return txnOf(client).core;
+}
+
+/** Returns the transactions and snapshots that are allowed in the callback of a transaction. */
+export function internalClientOf(client: Client): ClientParts<Client>['internal'] {
+  return client[PARTS].internal;
 }
 
 /** Marks cursors as belonging to one database, and checks that mark. */
@@ -223,17 +227,33 @@ export async function migrateIn<Tx>(
   migrations: readonly Migration<Tx>[],
   options?: MigrateOptions,
 ): Promise<string[]> {
-  return await (await import('@tessera/tables/migrate')).migrate(client, txnOf(client), scope, migrations, options);
+  return await (await import('@tessera/tables/migrate')).migrate(
+    internalClientOf(client),
+    txnOf(client),
+    scope,
+    migrations,
+    options,
+  );
 }
 
 /** Moves tables and the record of their migrations into the namespace `app`. Returns the tables that are left. */
 export async function adoptTablesInto(client: Client, app: string, names: readonly string[]): Promise<string[]> {
-  return await (await import('@tessera/tables/migrate')).adoptTables(client, txnOf(client), app, names);
+  return await (await import('@tessera/tables/migrate')).adoptTables(
+    internalClientOf(client),
+    txnOf(client),
+    app,
+    names,
+  );
 }
 
 /** Lists the tables whose names have this prefix, under their names without it. */
 export async function tablesIn(client: Client, prefix: string, options?: CallOptions): Promise<TableInfo[]> {
-  const tables = await (await import('@tessera/tables/table')).listTables(client, txnOf(client), options, prefix);
+  const tables = await (await import('@tessera/tables/table')).listTables(
+    internalClientOf(client),
+    txnOf(client),
+    options,
+    prefix,
+  );
   return tables.map((table) => {
     const name = table.name.slice(prefix.length);
     return { ...table, name, definition: { ...table.definition, name } };
@@ -242,7 +262,11 @@ export async function tablesIn(client: Client, prefix: string, options?: CallOpt
 
 /** Lists the migrations of the tables whose names have this prefix. */
 export async function migrationsIn(client: Client, prefix: string): Promise<MigrationInfo[]> {
-  return await (await import('@tessera/tables/migrate')).listMigrations(client, txnOf(client), prefix);
+  return await (await import('@tessera/tables/migrate')).listMigrations(
+    internalClientOf(client),
+    txnOf(client),
+    prefix,
+  );
 }
 
 /** Creates a table as `table.describe()` has described it, unless it exists. */

@@ -103,13 +103,15 @@ test('embedded memory: a transaction that is larger than its share commits, and 
     const put = (options: object): Promise<void> => db.transaction((txn) => txn.put('other', largeValue(1)), options);
     await db.transaction(async (txn) => {
       await txn.batchPut(many(20, (i) => [`k${i}`, largeValue(i)] as const));
-      await assert.rejects(put({ timeoutMs: 500 }), OverloadedError);
-      await assert.rejects(put({ maxAttempts: 1 }), OverloadedError);
-      const controller = new AbortController();
-      const aborted = put({ signal: controller.signal });
-      await db.transaction((small) => small.put('small', 'x'));
-      controller.abort();
-      await assert.rejects(aborted, { name: 'AbortedError' });
+      await txn.outside(async () => {
+        await assert.rejects(put({ timeoutMs: 500 }), OverloadedError);
+        await assert.rejects(put({ maxAttempts: 1 }), OverloadedError);
+        const controller = new AbortController();
+        const aborted = put({ signal: controller.signal });
+        await db.transaction((small) => small.put('small', 'x'));
+        controller.abort();
+        await assert.rejects(aborted, { name: 'AbortedError' });
+      });
     });
     await put({ maxAttempts: 1 });
     assert.equal((await (await db.snapshot()).get('k19'))?.length, 2 * MIB);

@@ -108,7 +108,7 @@ clusterTest(
       await from.migrate(MIGRATIONS);
       await (await from.table(USERS)).insert({ mail: 'ada' });
       const names = [`from${crashAt}/users`];
-      const { client } = scopeOf(to).context;
+      const client = scopeOf(to).context.internal;
       const transaction = client.transaction.bind(client);
       let events = 0;
       const pass = <T>(value: T): T => {

@@ -300,8 +300,10 @@ test('call order: calls in a callback do not wait for a write that waits for the
   let blocked: Promise<unknown> = Promise.resolve();
   const work = async (txn: Transaction): Promise<void> => {
     await table.within(txn).patch(1, { n: 1 });
-    blocked = table.patch(1, { n: op.increment(1) });
-    const [count, row] = await Promise.all([table.count(), table.get(1), table.insert({ id: 2, n: 0 })]);
+    blocked = txn.outside(() => table.patch(1, { n: op.increment(1) }));
+    const [count, row] = await txn.outside(() =>
+      Promise.all([table.count(), table.get(1), table.insert({ id: 2, n: 0 })]),
+    );
     assert.deepEqual([count, row?.n], [1, 0]);
   };
   await cluster.run(client.transaction(work, { pessimistic: true }));

@@ -10,7 +10,7 @@
 
 import { AsyncResource } from 'node:async_hooks';
 import { AbortedError, WriteConflictError } from '@tessera/client';
-
+import { outsideCallbacks } from '@tessera/client/extension';
 import { warnOnce } from '@tessera/client-core/option-check';
 import { type Clock, endsWithin, setTick } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
@@ -95,7 +95,7 @@ export class Consumer<T> implements AsyncDisposable {
     this.#store = store;
     this.#handler = handler;
     scope.context.consumers.add(this);
-    this.#done = holdProcess(this.#run(options));
+    this.#done = holdProcess(outsideCallbacks(() => this.#run(options)));
   }
 
   /**

@@ -86,33 +86,6 @@ scenario('transaction: overlapping calls are ordered, and a failure writes nothi
   assert.equal(await db.get('n'), 103);
 });
 
-scenario(
-  'transaction: a write outside it gets a warning only if its callback made the call',
-  async (db, another, warnings) => {
-    const [other, table] = [
-      await another(),
-      await db.table({ name: 'stray', columns: { id: 'int' }, primaryKey: 'id' }),
-    ];
-    let later: Promise<void> | undefined;
-    const innocent = db.transaction(async (tx) => {
-      await Promise.all([tx.set('a', 1), db.get('a'), other.set('b', 1), table.within(tx).insert({ id: 1 })]);
-      later = pause(300).then(() => db.set('c', 1));
-      await pause(100);
-    });
-    await Promise.all([innocent, pause(50).then(() => db.set('d', 1)), db.transaction(() => pause(500))]);
-    await later;
-    assert.equal(warnings.join(), '');
-    await db.transaction(async () => {
-      await pause(10);
-      await Promise.all([db.set('a', 2), db.collection('c').set('a', 2), db.queue('q').enqueue(1), table.delete(1)]);
-    });
-    assert.deepEqual(
-      warnings.map((text) => text.split(' inside')[0]),
-      ['set()', 'queue.enqueue()', `a write to the table ${db.app}/stray`],
-    );
-  },
-);
-
 scenario('order: overlapping calls on a row or a lock take effect in call order', async (db) => {
   const table = await db.table({ name: 'ordered', columns: { id: 'int', n: 'int' }, primaryKey: 'id' });
   const abort = new AbortController();
@@ -182,7 +155,7 @@ scenario('ttl: the timestamp decides, not the clock of the process', async (db) 
   await db.set('a', 1, { ttlMs: 100 });
   await db.transaction(async (tx) => {
     await pause(200);
-    assert.deepEqual([await tx.get('a'), await db.get('a')], [1, undefined]);
+    assert.deepEqual([await tx.get('a'), await tx.outside(() => db.get('a'))], [1, undefined]);
   });
 });
 
@@ -303,7 +276,7 @@ scenario('lock: it is renewed until its owner crashes, and a takeover fences the
   const fenced = db.transaction(async (tx) => {
     await second.within(tx).check();
     await tx.set('guarded', true);
-    await db.lock('l');
+    await tx.outside(() => db.lock('l'));
   });
   await assert.rejects(fenced, LeaseLostError);
   assert.deepEqual(

@@ -24,15 +24,14 @@ import {
 import {
   adoptTablesInto,
   deleteRangeAfter,
-  isInCallbackOf,
   migrateIn,
   migrationsIn,
-  runCallback,
+  strayCall,
   tablesIn,
+  trackWrites,
 } from '@tessera/client/extension';
 import { definitionsPrefix } from '@tessera/codec';
 import { holdProcess } from '@tessera/env/application';
-import { warnProgram } from '@tessera/env/node';
 import { type Key, type KeyPart, type KeyPartInput, partsOf } from '@tessera/kv-format';
 import { type StopOptions, stopTimeoutOf, withinStopTimeout } from './consumer.ts';
 import { type CollectionOptions, Entries } from './entries.ts';
@@ -121,11 +120,24 @@ export class KvTransaction extends Entries {
   readonly [Symbol.toStringTag] = 'KvTransaction';
   readonly #attempt: Attempt;
 
+  static {
+    trackWrites(KvTransaction.prototype, ['tryLock'], (tx) => tx.#attempt.source);
+  }
+
   /** @internal */
   constructor(attempt: Attempt) {
     super(attempt);
     this.#attempt = attempt;
     attempts.set(this, attempt);
+  }
+
+  /**
+   * Calls `work`, whose calls on the database are then allowed in this transaction's callback. They are independent of the
+   * transaction: they do not see its writes, are not validated or rolled back, and are repeated if the callback is retried.
+   */
+  outside<T>(work: () => T): T {
+    checkArity('outside', arguments, 1);
+    return this.#attempt.source.outside(work);
   }
 
   /** Acquires a lock if this transaction commits. Returns undefined if the lock is held. */
@@ -187,13 +199,16 @@ export async function writeBatch<T>(
 export class Database extends Entries implements AsyncDisposable {
   readonly #scope: AutoScope;
   readonly #closing: AbortController;
-  readonly #warned = new Set<string>();
   #closed: Promise<void> | undefined;
   #releaseProcess: (() => void) | undefined;
 
   readonly #tablePrefix: string;
   /** @internal */
   readonly isInMemory: boolean;
+
+  static {
+    trackWrites(Database.prototype, ['transaction'], (db) => db.#scope.affected);
+  }
 
   /** @internal */
   constructor(scope: AutoScope, closing: AbortController, app: string | undefined, isInMemory = false) {
@@ -203,16 +218,6 @@ export class Database extends Entries implements AsyncDisposable {
     this.#scope = scope;
     this.#closing = closing;
     scopes.set(this, scope);
-    scope.context.services.onStandaloneWrite((operation) => this.#warnInTransaction(operation));
-  }
-
-  #warnInTransaction(operation: string): void {
-    if (!isInCallbackOf(this) || this.#warned.has(operation)) return;
-    this.#warned.add(operation);
-    warnProgram(
-      `${operation} inside a db.transaction callback is not part of that transaction: it commits separately, is not ` +
-        'rolled back, and is repeated on a retry; use tx or within(tx)',
-    );
   }
 
   /**
@@ -240,13 +245,13 @@ export class Database extends Entries implements AsyncDisposable {
   /**
    * Runs `work` in a serializable transaction, and commits its writes atomically. If another transaction has
    * changed what it reads or writes, `work` runs again, so it must have no other side effects. If `work` throws,
-   * nothing is written.
+   * nothing is written. While it runs, its calls on this handle must use `tx`, `within(tx)` or `tx.outside`.
    */
   async transaction<T>(work: (tx: KvTransaction) => T | Promise<T>, options: TransactionOptions = {}): Promise<T> {
     checkArity('transaction', arguments, 2);
     checkArgument('transaction', 'the first argument', work, FUNCTION);
     checkOptions('transaction', options, TRANSACTION);
-    const run = async (attempt: Attempt): Promise<T> => await runCallback(this, () => work(new KvTransaction(attempt)));
+    const run = (attempt: Attempt): Promise<T> => attempt.source.runCallback(() => work(new KvTransaction(attempt)));
     return await this.#scope.write({ operation: 'transaction' }, run, undefined, given(options));
   }
 
@@ -271,6 +276,7 @@ export class Database extends Entries implements AsyncDisposable {
   /** Waits until the lock is free, and acquires it. Locks are not reentrant, and waiting handles are served in FIFO order. */
   async lock(name: Key, options: WaitLockOptions = {}): Promise<Lock> {
     checkArity('lock', arguments, 2);
+    this.#scope.context.services.guard.check('lock');
     return holdProcess(waitForLock(this.#scope, name, options));
   }
 
@@ -327,16 +333,15 @@ export class Database extends Entries implements AsyncDisposable {
    */
   async migrate(migrations: readonly KvMigration[], options?: MigrateOptions): Promise<string[]> {
     checkArity('migrate', arguments, 2);
+    this.#scope.context.services.guard.check('migrate');
     const transact = <T>(work: (txn: Transaction, tx: KvTransaction) => Promise<T>): Promise<T> =>
       this.transaction((tx) => work(attemptOf(tx, this.#scope.context).source, tx));
     return await this.withClient(async (client) => {
       const walkEntries = (await import('./entry-migration.ts')).entryWalker(this.#scope.context);
-      const settle = (tx: KvTransaction): Promise<unknown> => attemptOf(tx, this.#scope.context).settle();
       const scope = {
         prefix: this.#tablePrefix,
         namespace: this.#scope.context.layout.name,
         transact,
-        settle,
         walkEntries,
       };
       return await migrateIn(client, scope, migrations as readonly Migration<KvTransaction>[], options);
@@ -371,6 +376,7 @@ export class Database extends Entries implements AsyncDisposable {
    */
   async adoptTables(names: readonly string[]): Promise<string[]> {
     checkArity('adoptTables', arguments, 1);
+    this.#scope.context.services.guard.check('adoptTables');
     const { app } = this;
     if (app === undefined)
       throw new InvalidArgumentError('adoptTables: the database was opened without the option app');
@@ -383,6 +389,7 @@ export class Database extends Entries implements AsyncDisposable {
    */
   async deleteApp(): Promise<void> {
     checkArity('deleteApp', arguments, 0, 'it deletes the app of this handle');
+    this.#scope.context.services.guard.check('deleteApp');
     const { name, range } = this.#scope.context.layout;
     if (this.app === undefined) {
       throw new InvalidArgumentError('deleteApp: the database was opened without the option app');
@@ -406,6 +413,7 @@ export class Database extends Entries implements AsyncDisposable {
   /** Deletes the expired entries and locks now, and returns their number. This also happens every five seconds. */
   removeExpired(): Promise<number> {
     checkArity('removeExpired', arguments, 0);
+    if (this.#scope.affected !== undefined) return Promise.reject(strayCall('removeExpired'));
     return holdProcess(sweep(this.#scope));
   }
 

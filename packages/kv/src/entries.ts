@@ -2,6 +2,7 @@
 
 import { type KeySpan, successor } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client';
+import { trackWrites } from '@tessera/client/extension';
 import {
   decodeValue,
   expiryOf,
@@ -16,7 +17,7 @@ import { KeyExistsError } from './errors.ts';
 import { BATCH_BYTES, type Entry, entryOf, Listing, type ListOptions } from './listing.ts';
 import { checkArgument, checkArity, checkOptions, DURATION, FLAG, given, PREFIX, type Rules, show } from './options.ts';
 import { encodeValid, type Schema } from './schema.ts';
-import { Attempt, reserveRecord, type Scope } from './scope.ts';
+import { Attempt, type AutoScope, reserveRecord, type Scope } from './scope.ts';
 
 /** Options of `get`, `getEntry` and `getMany`. */
 export interface GetOptions {
@@ -55,6 +56,14 @@ export class Entries<Value = unknown, Input = Value> {
   readonly #scope: Scope;
   readonly #prefix: readonly KeyPart[];
   readonly #options: CollectionOptions<unknown, unknown>;
+
+  static {
+    trackWrites(
+      Entries.prototype,
+      ['set', 'insert', 'delete', 'deletePrefix', 'increment'],
+      (own) => own.#scope.affected,
+    );
+  }
 
   /** @internal */
   constructor(scope: Scope, prefix: readonly KeyPart[] = [], options: CollectionOptions<unknown, unknown> = {}) {
@@ -178,7 +187,8 @@ export class Entries<Value = unknown, Input = Value> {
 
   /**
    * Deletes the entries that `list({ prefix })` would return, and returns their number. Outside a transaction it commits
-   * in batches, so there may be any number of entries. Call it again after a failure.
+   * in batches, so there may be any number of entries. Later writes under the prefix wait for it. Call it again after a
+   * failure.
    */
   async deletePrefix(prefix: readonly KeyPartInput[]): Promise<number> {
     checkArity('deletePrefix', arguments, 1, USE_ARRAY);
@@ -189,17 +199,10 @@ export class Entries<Value = unknown, Input = Value> {
     const span = { operation: 'deletePrefix', key };
     const range = scope.context.layout.data.range(key);
     if (scope instanceof Attempt) return (await scope.write(span, (attempt) => deleteFirst(attempt, range))).deleted;
-    // Like a listing, the call takes effect after the earlier writes to its range.
-    await scope.scan(span, readNothing, range, undefined);
     const limit = scope.context.services.batchSize(DELETE_BATCH);
-    let total = 0;
-    for (let rest: KeySpan | undefined = range; rest !== undefined;) {
-      const from: KeySpan = rest;
-      const batch = await scope.write(span, (attempt) => deleteFirst(attempt, from, limit, BATCH_BYTES));
-      total += batch.deleted;
-      rest = batch.rest;
-    }
-    return total;
+    return await (scope as AutoScope).deleteInBatches(span, range, range, (attempt, rest) =>
+      deleteFirst(attempt, rest, limit, BATCH_BYTES),
+    );
   }
 
   /**

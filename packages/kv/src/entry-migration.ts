@@ -40,7 +40,7 @@ export function entryWalker(context: Context): Walker {
         const attempt = attemptOf(tx, context);
         if (!isLive(record, attempt.nowMs)) return;
         const result = await change(entryOf(context, data.parts(key), key, record) as never, tx as never);
-        await attempt.settle();
+        await attempt.source.settleWrites();
         if (result === undefined) return;
         if (typeof result !== 'object' || result === null || Object.keys(result).join() !== 'value') {
           throw new InvalidArgumentError(`the callback must return { value } or nothing, not ${show(result)}`);

@@ -1,6 +1,7 @@
 /** One delivery of a job to a consumer. */
 
 import { isError } from '@tessera/base';
+import { trackWrites } from '@tessera/client/extension';
 import type { Claimed, JobFailure, JobRecord, JobStore } from '@tessera/kv-format';
 import { PermanentJobError } from './errors.ts';
 import { Lease } from './lease.ts';
@@ -33,6 +34,10 @@ export class Job<T> {
   readonly signal: AbortSignal;
   readonly #scope: Scope;
   readonly #delivery: Delivery;
+
+  static {
+    trackWrites(Job.prototype, ['ack', 'release', 'fail', 'renew'], (own) => own.#scope.affected);
+  }
 
   /** @internal */
   constructor(scope: Scope, delivery: Delivery) {

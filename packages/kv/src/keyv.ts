@@ -3,12 +3,7 @@
  * namespace only to an adapter that has all of these methods and declares them `async`.
  */
 import { EventEmitter } from 'node:events';
-import type { KeyPart } from '@tessera/kv-format';
 import { type Collection, type Database, writeBatch } from './database.ts';
-
-const CLEAR_BATCH = 256; // DRAWN: 1, 3
-/** A deletion reads the value, which may be large, so only this many run concurrently. */
-const CLEAR_READS = 16;
 
 /** An entry that Keyv writes. `ttl` is in milliseconds. */
 export interface KeyvItem {
@@ -88,15 +83,7 @@ export class KeyvTessera extends EventEmitter {
 
   /** Deletes the entries of the namespace, in several transactions. */
   async clear(): Promise<void> {
-    const entries = this.#entries();
-    const keys: KeyPart[][] = [];
-    const remove = (batch: readonly KeyPart[][]): Promise<unknown> =>
-      this.#db.transaction(async (tx) => {
-        for (let at = 0; at < batch.length; at += CLEAR_READS)
-          await Promise.all(batch.slice(at, at + CLEAR_READS).map((key) => entries.within(tx).delete(key)));
-      });
-    for await (const { key } of entries.list()) if (keys.push(key) === CLEAR_BATCH) await remove(keys.splice(0));
-    if (keys.length > 0) await remove(keys);
+    await this.#entries().deletePrefix([]);
   }
 
   async *iterator<T>(namespace?: string): AsyncGenerator<(string | Awaited<T> | undefined)[], void> {

@@ -1,5 +1,6 @@
 /** Renews the lease of a lock or job in the background, and reports its loss through an AbortSignal. */
 
+import { outsideCallbacks } from '@tessera/client/extension';
 import type { Timer } from '@tessera/env';
 import { JobCancelledError, LeaseLostError } from './errors.ts';
 import type { Context } from './scope.ts';
@@ -46,7 +47,7 @@ export class Lease {
     this.#renewal = this.#context.clock.setTimer(this.#leaseMs / 3, () => {
       // A failed renewal is repeated until the deadline aborts the signal.
       const again = (): void => this.#schedule(renew);
-      renew().then(again, again);
+      outsideCallbacks(renew).then(again, again);
     });
   }
 

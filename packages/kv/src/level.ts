@@ -52,6 +52,15 @@ const MANIFEST = {
   errorIfExists: false,
 };
 
+function spanOf(data: Section, prefix: readonly string[], { gt, gte, lt, lte }: RangeOptions): KeySpan {
+  const keyOf = (key: Uint8Array): Uint8Array => data.key([...prefix, key]);
+  const all = data.range(prefix);
+  return {
+    start: gte ? keyOf(gte) : gt ? successor(keyOf(gt)) : all.start,
+    end: lte ? successor(keyOf(lte)) : lt ? keyOf(lt) : all.end,
+  };
+}
+
 /** Reads the ranges of one Level database from a snapshot, and holds GC back until it is disposed. */
 class RangeReader implements Disposable {
   readonly #data: Section;
@@ -62,17 +71,14 @@ class RangeReader implements Disposable {
   readonly #whole: KeySpan;
   #rest: KeySpan;
 
-  constructor(scope: AutoScope, prefix: readonly string[], { gt, gte, lt, lte, reverse }: RangeOptions) {
+  constructor(scope: AutoScope, prefix: readonly string[], options: RangeOptions) {
     this.#data = scope.context.layout.data;
     this.#prefix = prefix;
-    this.#reverse = reverse;
-    const all = this.#data.range(prefix);
-    const start = gte ? this.#key(gte) : gt ? successor(this.#key(gt)) : all.start;
-    const end = lte ? successor(this.#key(lte)) : lt ? this.#key(lt) : all.end;
-    this.#whole = { start, end };
+    this.#reverse = options.reverse;
+    this.#whole = spanOf(this.#data, prefix, options);
     this.#rest = this.#whole;
     this.#snapshot = scope
-      .readerOf([this.#whole])
+      .readerOf('iterator', [this.#whole])
       .then((reader) => ({ ...reader, hold: holdHistory(scope.context.client, readTsOf(reader)) }));
     this.#snapshot.catch(() => {});
   }
@@ -93,14 +99,14 @@ class RangeReader implements Disposable {
   }
 
   /** Returns the next stored keys and records, or none at the end of the range. */
-  async read(limit: number, keyOnly = false): Promise<KvPair[]> {
+  async read(limit: number): Promise<KvPair[]> {
     const { start, end } = this.#rest;
     const pairs: KvPair[] = [];
     if (compareBytes(start, end) >= 0) return pairs;
     const { source } = await this.#snapshot;
-    const size = keyOnly ? limit : Math.min(limit, this.#batchSize);
+    const size = Math.min(limit, this.#batchSize);
     let bytes = 0;
-    for await (const pair of source.scan({ start, end, limit: size, reverse: this.#reverse, keyOnly })) {
+    for await (const pair of source.scan({ start, end, limit: size, reverse: this.#reverse })) {
       pairs.push(pair);
       bytes += pair.key.length + pair.value.length;
       if (bytes >= BATCH_BYTES) break;
@@ -207,16 +213,22 @@ export class TesseraLevel<K = string, V = string> extends AbstractLevel<Uint8Arr
   }
 
   protected async _clear(options: RangeOptions): Promise<void> {
-    using reader = new RangeReader(scopeOf(this.#db), this.#prefix, options);
-    for (let left = options.limit < 0 ? Infinity : options.limit; left > 0;) {
-      const pairs = await holdProcess(reader.read(Math.min(left, CLEAR_BATCH), true));
-      if (pairs.length === 0) return;
-      left -= pairs.length;
-      await this.#write(
-        pairs.map(({ key }) => key),
-        [],
-      );
-    }
+    const scope = scopeOf(this.#db);
+    const { reverse } = options;
+    const range = spanOf(scope.context.layout.data, this.#prefix, options);
+    const first = { ...range, left: options.limit < 0 ? Infinity : options.limit };
+    if (first.left === 0 || compareBytes(range.start, range.end) >= 0) return;
+    await scope.deleteInBatches({ operation: 'clear' }, range, first, async ({ source }, { start, end, left }) => {
+      const limit = Math.min(left, CLEAR_BATCH);
+      const keys = await Array.fromAsync(source.scan({ start, end, limit, reverse, keyOnly: true }), ({ key }) => key);
+      for (const key of keys) source.deleteOwned(key);
+      const last = limit < left ? keys[limit - 1] : undefined;
+      const rest = last && {
+        ...(reverse ? { start, end: last } : { start: successor(last), end }),
+        left: left - limit,
+      };
+      return { deleted: keys.length, rest };
+    });
   }
 
   protected _iterator(options: RangeOptions): AbstractIterator<TesseraLevel<K, V>, K, V> {

@@ -9,7 +9,7 @@
  */
 
 import { InvalidArgumentError } from '@tessera/client';
-
+import { outsideCallbacks, trackWrites } from '@tessera/client/extension';
 import { decodeValue, encodeValue, isLive, type Key, type KeyPart, leaseEndMs, partsOf } from '@tessera/kv-format';
 import { Lease } from './lease.ts';
 import { LockWaiters } from './lock-waiters.ts';
@@ -44,6 +44,10 @@ export class Lock implements AsyncDisposable {
   readonly signal: AbortSignal;
   readonly #scope: Scope;
   readonly #held: Held;
+
+  static {
+    trackWrites(Lock.prototype, ['check', 'renew', 'release'], (own) => own.#scope.affected);
+  }
 
   /** @internal */
   constructor(scope: Scope, held: Held) {
@@ -99,7 +103,7 @@ export class Lock implements AsyncDisposable {
     checkNoArguments('release', arguments);
     const { name, key, fence, lease } = this.#held;
     // If the release fails, the lease must expire rather than be renewed indefinitely.
-    if (this.#scope instanceof AutoScope) lease.end();
+    if (this.#scope instanceof AutoScope && this.#scope.affected === undefined) lease.end();
     return await this.#scope.write(
       { operation: 'lock.release', key: name },
       async (attempt) => {
@@ -118,7 +122,8 @@ export class Lock implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#scope.context.services.closed.aborted) return;
     // If the database closes first, the lock expires with its lease.
-    await this.release().catch((error: unknown) => {
+    // A callback that has acquired the lock in `tx.outside` cannot wrap its disposal.
+    await outsideCallbacks(() => this.release()).catch((error: unknown) => {
       if (!this.#scope.context.closing.aborted) throw error;
     });
   }

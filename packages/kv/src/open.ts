@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { describeError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { chooseKeys } from '@tessera/client/api-version';
-import { cursorStampOf, keyLayoutOf, portsOf, sharedServicesOf } from '@tessera/client/extension';
+import { cursorStampOf, internalClientOf, keyLayoutOf, portsOf, sharedServicesOf } from '@tessera/client/extension';
 import { defaultProfilePath, readProfile } from '@tessera/client/profile';
 import type { ConsoleOptions } from '@tessera/embedded';
 import { type Env, InlineHelpers, withScheduler } from '@tessera/env';
@@ -160,6 +160,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   const { clock } = portsOf(client);
   const scope: AutoScope = new AutoScope({
     client,
+    internal: internalClientOf(client),
     services: sharedServicesOf(client),
     stamp: cursorStampOf(client),
     layout,

@@ -1,7 +1,7 @@
 /** The public interface of a durable queue with at-least-once delivery. `JobStore` describes the mechanism. */
 
 import { InvalidArgumentError } from '@tessera/client';
-import { holdHistory } from '@tessera/client/extension';
+import { holdHistory, trackWrites } from '@tessera/client/extension';
 
 import {
   JOB_STATES,
@@ -97,6 +97,14 @@ export class Queue<Value = unknown, Input = Value> {
   readonly #scope: Scope;
   readonly #options: QueueOptions<Input, Value>;
   readonly #store: JobStore;
+
+  static {
+    trackWrites(
+      Queue.prototype,
+      ['enqueue', 'repeat', 'cancelRepeat', 'take', 'pause', 'resume', 'cancel', 'revive', 'discard'],
+      (own) => own.#scope.affected,
+    );
+  }
 
   /** @internal */
   constructor(scope: Scope, name: string, options: QueueOptions<Input, Value>) {

@@ -1,6 +1,6 @@
 /** Validation with any library that implements Standard Schema (https://standardschema.dev). */
 
-import { isInCallbackOf, runCallback } from '@tessera/client/extension';
+import { isInCallbackOf, outsideCallbacks, runCallback } from '@tessera/client/extension';
 import { encodeValue } from '@tessera/kv-format';
 import { type SchemaIssue, ValidationError } from './errors.ts';
 
@@ -38,7 +38,8 @@ export function encodeValid(
     if (result.issues !== undefined) throw new ValidationError(subject(), result.issues);
     return encodeValue(result.value);
   };
-  const result = runCallback(VALIDATION, () => schema['~standard'].validate(value));
+  // A schema that reads the database has no access to the transaction.
+  const result = outsideCallbacks(() => runCallback(VALIDATION, () => schema['~standard'].validate(value)));
   if (!('then' in result)) return encode(result);
   const record = result.then(encode);
   // The caller awaits it later, inside its transaction.

@@ -18,10 +18,12 @@ import {
 } from '@tessera/client';
 import {
   type CursorStamp,
+  type InternalClient,
   newStepQueue,
   type PrefetchHint,
   type SharedServices,
   type StepQueue,
+  strayCall,
 } from '@tessera/client/extension';
 import type { Clock } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
@@ -58,6 +60,8 @@ export interface FailedJob {
 /** What all objects of one open database share. */
 export interface Context {
   readonly client: Client;
+  /** Runs the calls that have passed the guard of transaction callbacks. */
+  readonly internal: InternalClient;
   readonly services: SharedServices;
   readonly stamp: CursorStamp;
   readonly layout: Layout;
@@ -81,6 +85,8 @@ interface LocalConsumer {
 
 export interface Scope {
   readonly context: Context;
+  /** The transaction that must not commit if a write of this scope fails unnoticed. */
+  readonly affected: Pick<Transaction, 'trackWrite'> | undefined;
   /** The call takes effect after the earlier calls that named one of the same stored `keys`. */
   read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T>;
   /**
@@ -98,9 +104,6 @@ export interface Scope {
   ): Promise<T>;
 }
 
-/** The writes that are normally meant to be part of a surrounding transaction. Locks and renewals are not. */
-const DATA_WRITES = /^(set|insert|delete|deletePrefix|increment|transaction|job\.ack|queue\.(?!take).*)$/;
-
 /** Higher than the client's default, because a counter that many processes share is an ordinary use of this API. */
 const ATTEMPTS = 50;
 
@@ -111,35 +114,42 @@ export class AutoScope implements Scope {
     this.context = context;
   }
 
+  /** In a callback, the writes of this scope are rejected. */
+  get affected(): Scope['affected'] {
+    return this.context.services.guard.current;
+  }
+
   read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T> {
-    return holdProcess(traced(span, async () => await work(await this.readerOf(keys))));
+    return holdProcess(traced(span, async () => await work(await this.readerOf(span.operation, keys))));
   }
 
   scan(span: Span, work: (reader: Reader) => Promise<void>, range: KeySpan, first: Reader | undefined): Promise<void> {
     const read = async (): Promise<void> => {
       if (first !== undefined) this.context.services.closed.throwIfAborted();
-      await work(first ?? (await this.readerOf([range])));
+      await work(first ?? (await this.readerOf(span.operation, [range])));
     };
     return holdProcess(traced(span, read));
   }
 
   /** Returns a snapshot that has the writes of `keys` that were called earlier, and no later ones. */
-  readerOf(keys: readonly (Uint8Array | KeySpan)[] | undefined): Promise<Reader> {
-    return this.#inOrder('read', keys, () => this.reader());
+  readerOf(operation: string, keys: readonly (Uint8Array | KeySpan)[] | undefined): Promise<Reader> {
+    return this.#inOrder(operation, 'read', keys, () => this.reader());
   }
 
   #inOrder<T>(
+    operation: string,
     kind: 'read' | 'write',
     keys: readonly (Uint8Array | KeySpan)[] | undefined,
     work: (call?: RunOptions['call']) => Promise<T>,
   ): Promise<T> {
+    if (this.affected !== undefined) return Promise.reject(strayCall(operation));
     // A schema that reads the database must not wait for the write that is waiting for the schema.
     return keys === undefined || isValidating() ? work() : this.context.services.order.run(kind, () => keys, work);
   }
 
   async reader(): Promise<Reader> {
-    const { client, services } = this.context;
-    const source = await client.snapshot();
+    const { internal, services } = this.context;
+    const source = await internal.snapshot();
     return { source, nowMs: services.clock.steadyMs(source.ts) };
   }
 
@@ -149,22 +159,50 @@ export class AutoScope implements Scope {
     keys?: readonly Uint8Array[],
     options?: RunOptions,
   ): Promise<T> {
-    if (DATA_WRITES.test(span.operation)) this.context.services.noteStandaloneWrite(`${span.operation}()`);
     // A single call locks or writes what it depends on, and workers must not conflict over the ranges that they search.
     const isolation = span.operation === 'transaction' ? 'serializable' : 'snapshot';
+    // The application's transaction names no keys, so it waits for the earlier writes when it commits.
+    const isOrdered = span.operation === 'transaction' && keys === undefined && !isValidating();
     const commit = (call: RunOptions['call']): Promise<T> =>
-      this.#commit(work, { maxAttempts: ATTEMPTS, expectedKey: keys?.[0], call, isolation, ...options });
-    return holdProcess(traced(span, () => this.#inOrder('write', keys, commit)));
+      this.#commit(work, { maxAttempts: ATTEMPTS, expectedKey: keys?.[0], call, isolation, ...options }, isOrdered);
+    return holdProcess(traced(span, () => this.#inOrder(span.operation, 'write', keys, commit)));
   }
 
-  async #commit<T>(work: (attempt: Attempt) => Promise<T>, options: RunOptions): Promise<T> {
-    const { client } = this.context;
-    const { attempt, result } = await client.transaction(async (txn) => {
-      const attempt = new Attempt(this.context, txn);
-      const result = await work(attempt);
-      await attempt.finish();
-      return { attempt, result };
-    }, options);
+  /**
+   * Deletes keys of a range in several transactions, after the earlier calls on the range and before the later writes.
+   * `batch` returns the number of its keys, and the state for its next call unless it was the last one.
+   */
+  async deleteInBatches<State>(
+    span: Span,
+    range: KeySpan,
+    first: State,
+    batch: (attempt: Attempt, state: State) => Promise<{ readonly deleted: number; readonly rest: State | undefined }>,
+  ): Promise<number> {
+    const { guard, order } = this.context.services;
+    guard.check(span.operation);
+    const run = async (call?: RunOptions['call']): Promise<number> => {
+      for (let [state, total] = [first, 0]; ; call?.noteBlocked()) {
+        const { deleted, rest } = await this.write(span, (attempt) => batch(attempt, state), undefined, { call });
+        total += deleted;
+        if (rest === undefined) return total;
+        state = rest;
+      }
+    };
+    return await holdProcess(isValidating() ? run() : order.runBatches(range, run));
+  }
+
+  async #commit<T>(work: (attempt: Attempt) => Promise<T>, options: RunOptions, isOrdered: boolean): Promise<T> {
+    const { client, internal } = this.context;
+    const { attempt, result } = await internal.transaction(
+      async (txn) => {
+        const attempt = new Attempt(this.context, txn);
+        const result = await work(attempt);
+        await attempt.finish();
+        return { attempt, result };
+      },
+      options,
+      isOrdered,
+    );
     for (const callback of attempt.afterCommit) callback();
     // A process that exited now would leave locks on the secondary keys, which delay other clients.
     void holdProcess(client.drain());
@@ -181,13 +219,16 @@ export class Attempt implements Scope, JobTransaction {
   #queue: StepQueue | undefined;
   /** The number of scans in flight. */
   #scans = 0;
-  readonly #pending = new Set<Promise<unknown>>();
   #isFinished = false;
 
   constructor(context: Context, txn: Transaction) {
     this.context = context;
     this.source = txn;
     this.nowMs = context.services.clock.steadyMs(txn.startTs);
+  }
+
+  get affected(): Transaction {
+    return this.source;
   }
 
   read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T> {
@@ -212,30 +253,23 @@ export class Attempt implements Scope, JobTransaction {
     _options?: unknown,
     readAhead: PrefetchHint['readAhead'] = keys && ((read) => read(keys)),
   ): Promise<T> {
-    return this.#step(span, (queue) => queue.run(() => work(this), keys && { writes: () => keys, readAhead }));
+    return this.#step(span, (queue) => queue.run(() => work(this), keys && { writes: () => keys, readAhead }), true);
   }
 
-  #step<T>(span: Span, run: (queue: StepQueue) => Promise<T>): Promise<T> {
+  #step<T>(span: Span, run: (queue: StepQueue) => Promise<T>, isWrite = false): Promise<T> {
     if (this.#isFinished) {
       return Promise.reject(
         new TransactionEndedError(this.source.startTs, 'finished; await every call in its callback'),
       );
     }
     const result = traced(span, () => run((this.#queue ??= newStepQueue(this.source))));
-    const forget = (): void => void this.#pending.delete(result);
-    this.#pending.add(result);
-    result.then(forget, forget);
-    return result;
+    // The public methods track the writes (`trackWrites`).
+    return isWrite ? result : this.source.trackRead(result);
   }
 
-  /** Waits for the steps that the application did not await. If one of them fails, so does the transaction. */
-  async settle(): Promise<void> {
-    while (this.#pending.size > 0) await Promise.all(this.#pending);
-  }
-
-  /** Like {@link settle}, and rejects later steps. */
+  /** Waits for the steps that the application did not await, and rejects later ones. */
   async finish(): Promise<void> {
-    while (this.#pending.size > 0) await this.settle();
+    if (this.source.hasUnsettledWrites) await this.source.settleWrites();
     this.#isFinished = true;
   }
 

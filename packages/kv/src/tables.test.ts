@@ -104,7 +104,7 @@ embeddedTest('tables: the result of within can be passed where the table can', a
     db.transaction(async (tx) => {
       await add(users.within(tx), 1);
       await add(users.within(tx).within(tx), 2);
-      assert.deepEqual([await count(users.within(tx)), await count(users)], [2, 0]);
+      assert.deepEqual([await count(users.within(tx)), await tx.outside(() => count(users))], [2, 0]);
       throw failure;
     }),
     failure,

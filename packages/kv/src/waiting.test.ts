@@ -7,7 +7,7 @@ import { PARTS } from '@tessera/client/testing/internals';
 import { Sites } from '../../../tests/distance/sites.ts';
 import { InProcessCluster, type Settings } from '../../../tests/support/in-process-cluster.ts';
 import { scopeOf } from './database.ts';
-import { type Database, op, open } from './index.ts';
+import { type Database, type KvTransaction, op, open } from './index.ts';
 import { TesseraLevel } from './level.ts';
 
 const USERS = {
@@ -133,11 +133,11 @@ scenario('calls that a callback makes outside its transaction do not starve it',
     () => db.client.transaction((txn) => txn.put('x', '')),
   ];
   for (const call of outside) {
-    const work = (tx: Pick<Database, 'increment'>) =>
+    const work = (tx: KvTransaction) =>
       tx
         .increment(['n', 0])
         .then(() => sites.sleep(30))
-        .then<unknown>(call);
+        .then(() => tx.outside<unknown>(call));
     await db.transaction(work, { maxAttempts: 4 });
   }
   isOver = true;

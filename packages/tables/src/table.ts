@@ -2,7 +2,7 @@
 
 import { isPlain } from '@tessera/base';
 import type { CallOptions, Latch, Transaction, TxnContext } from '@tessera/client-core';
-import { Snapshot } from '@tessera/client-core';
+import { Snapshot, trackWrites } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { CALL_RULES, checkArgument, checkArity, checkCall, LIST, NAME, show } from '@tessera/client-core/option-check';
 import { changeTable, readStored, reportDefinitionRead, storedTables, tableHint } from './catalog/catalog.ts';
@@ -38,6 +38,7 @@ import type { StoredTable } from './definition/stored-table.ts';
 import { tableOf, ttlOf } from './definition/table-definition.ts';
 import { TableChangedError } from './definition/table-errors.ts';
 import { infoOf, type TableInfo } from './definition/table-info.ts';
+import { rangeOfPrefix } from './definition/table-keys.ts';
 import {
   limited,
   optionsOf,
@@ -91,6 +92,11 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   /** The online index build that started when this table was opened, or undefined if all its indexes were complete. */
   readonly indexBuild: IndexBuild | undefined;
 
+  static {
+    const writes = ['insert', 'upsert', 'patch', 'delete', 'deletePrefix'] as const;
+    trackWrites(Table.prototype as AnyTable, writes, (own) => own.#txn ?? own.#context.txn.core.guard.current);
+  }
+
   /** Use `client.table`. */
   constructor(context: TableContext, indexBuild?: IndexBuild, txn?: Transaction) {
     super({
@@ -128,6 +134,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     // HOT: the common call avoids the closures and promises of the general path.
     // It takes its timestamp at once, so no later write can overtake it.
     const { live, txn: txnContext } = this.#context;
+    if (this.#txn === undefined) this.#guard('get');
     const layout = options === undefined && this.#txn === undefined ? live.leasedLayout : undefined;
     const ts =
       layout === undefined || txnContext.core.order.hasWrites ? undefined : txnContext.tryTimestamp(NO_OPTIONS);
@@ -164,6 +171,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const txn = this.#txn;
     return this.#call(method, optionsOf(method, options, CALL_RULES, USE_WITHIN), async (limits) => {
       if (txn === undefined) {
+        this.#guard(method);
         // Later writes wait only until the read has its timestamp.
         const [layout, snapshot] = await this.#inOrder(
           () => handles,
@@ -175,8 +183,8 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
         return await read(snapshot, layout, limits);
       }
       // The queue is released as soon as the read has started, so that overlapping reads run concurrently.
-      const { result } = await txn.enqueue(async () => ({ result: read(txn, await live.layout(limits), limits) }));
-      return await result;
+      const started = txn.enqueue(async () => ({ result: read(txn, await live.layout(limits), limits) }));
+      return await txn.trackRead(started.then(({ result }) => result));
     });
   }
 
@@ -192,7 +200,6 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   ): Promise<T> {
     if (this.#txn !== undefined) return work();
     const { live, txn } = this.#context;
-    if (change !== undefined) txn.core.noteStandaloneWrite(`a write to the table ${live.name}`);
     const keys = (): Uint8Array[] => handles().map((handle) => live.cachedLayout.rowKey(handle));
     return txn.core.order.run(change === undefined ? 'read' : 'write', keys, work, { signal }, change);
   }
@@ -268,6 +275,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const names = returnedNames(context.live.cachedLayout, options.returning);
     const isList = Array.isArray(given);
     const rows = new NewRows(context, isList ? given : [given as PlainRow], method === 'insert', options);
+    if (this.#txn === undefined) this.#guard(method);
     using _ = this.#reserve(rows.sizeBytes);
     const result = await this.#call(method, options, (limits) =>
       this.#inOrder(
@@ -306,36 +314,48 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
 
   /**
    * Deletes the rows whose primary key begins with these values, such as those of one tenant, and returns their number.
-   * Outside a transaction it commits in batches, so there may be any number of rows. Call it again after a failure.
+   * Outside a transaction it commits in batches, so there may be any number of rows. Later writes of such
+   * rows wait for it. Call it again after a failure.
    */
   async deletePrefix(prefix: KeyPrefix<C, P>, options?: CallOptions): Promise<number> {
     checkCall('deletePrefix', arguments, 1, 'pass the values as one array');
     const context = this.#context;
     const { primary } = context.live.cachedLayout;
     const values: readonly unknown[] = prefix;
-    context.live.cachedLayout.rowKeyPrefix(values);
+    const range = rangeOfPrefix(context.live.cachedLayout.rowKeyPrefix(values));
     if (values.length === 0) throw new InvalidArgumentError('deletePrefix: the empty prefix would delete every row');
     const checked = optionsOf('deletePrefix', options, CALL_RULES, USE_WITHIN);
     const names = primary.map(({ name }) => name);
     const condition = Object.fromEntries(values.map((value, i) => [names[i], { '=': value }]));
-    const selected = (this as unknown as AnyTable).filter(plainFilter(condition));
-    if (this.#txn !== undefined) return await selected.delete(checked);
-    context.txn.core.noteStandaloneWrite(`a write to the table ${context.live.name}`);
-    return await this.#call('deletePrefix', checked, async (limits) => {
-      let deleted = 0;
-      for await (const rows of selected.select(...names).pages(limits)) {
+    const filter = plainFilter(condition);
+    const selectedIn = (txn: Transaction) => (new Table(context, undefined, txn) as unknown as AnyTable).filter(filter);
+    if (this.#txn !== undefined) return await selectedIn(this.#txn).delete(checked);
+    this.#guard('deletePrefix');
+    let deleted = 0;
+    const deleteAll = async (reader: Transaction, call: Latch, limits: CallOptions): Promise<void> => {
+      for await (const rows of selectedIn(reader)
+        .select(...names)
+        .pages(limits)) {
         while (rows.length > 0) {
+          if (deleted > 0) call.noteBlocked();
           const changes = rows
             .splice(0, context.txn.core.batchSize(DELETE_BATCH_ROWS))
             .map((row) => changeOf(this.#handleOf(names.map((name) => row[name])), undefined));
-          const { outcomes } = await runWrite(context, undefined, limits, undefined, (txn) =>
+          const { outcomes } = await runWrite(context, undefined, limits, call, (txn) =>
             writeRows(txn, context.live, changes, timeOf(context, txn), limits),
           );
           deleted += outcomes.filter(({ before }) => before !== undefined).length;
         }
       }
-      return deleted;
+    };
+    await this.#call('deletePrefix', checked, (limits) => {
+      // A query outside a transaction would wait for this call's own latch.
+      const options = { ...limits, isolation: 'snapshot', maxAttempts: 1 } as const;
+      const run = (call: Latch) =>
+        context.client.transaction((txn) => deleteAll(txn, call, limits), { ...options, call });
+      return context.txn.core.order.runBatches(range, run, { signal: limits.signal });
     });
+    return deleted;
   }
 
   async #change(
@@ -349,6 +369,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const names = returnedNames(context.live.cachedLayout, options.returning);
     const handle = this.#handleOf(key);
     const changes = [changeOf(handle, assignments)];
+    if (this.#txn === undefined) this.#guard(method);
     using _ = assignments && this.#reserve(sizeBytesOf(assignments));
     const result = await this.#call(method, options, (limits) =>
       this.#inOrder(
@@ -379,6 +400,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    */
   async deleteExpired(options?: CallOptions): Promise<number> {
     checkCall('deleteExpired', arguments, 0);
+    this.#guard('deleteExpired');
     const checked = optionsOf('deleteExpired', options, CALL_RULES, USE_LIMITS);
     return await this.#call('deleteExpired', checked, (limits) => deleteExpired(this.#context, limits));
   }
@@ -415,6 +437,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    */
   async check(options: TableCheckOptions = {}): Promise<TableCheck> {
     checkCall('check', arguments, 0);
+    this.#guard('check');
     return checkTable(this.#context.client, this.#context.live.name, options);
   }
 
@@ -477,6 +500,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
 
   async #alter(change: (table: StoredTable) => StoredTable): Promise<boolean> {
     const { client, live } = this.#context;
+    this.#guard('a schema change');
     let isChanged = false;
     await changeTable(client, await live.refresh(), (before) => {
       const after = change(before);
@@ -499,6 +523,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   async dropIndex(name: string): Promise<boolean> {
     checkArity('dropIndex', arguments, 1);
     checkArgument('dropIndex', 'name', name, NAME);
+    this.#guard('dropIndex');
     return dropIndex(this.#context.client, this.#context.live, name);
   }
 
@@ -508,7 +533,13 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     if (typeof arguments[0] !== 'object' || isPlain(arguments[0]) || Array.isArray(arguments[0]))
       checkArity('drop', arguments, 0, 'it deletes the whole table; see dropColumn, dropIndex and delete');
     const { client, txn, live } = this.#context;
+    this.#guard('drop');
     await dropTable(client, txn, live.name);
+  }
+
+  /** Throws InvalidArgumentError if the callback of a transaction has made the call. */
+  #guard(method: string): void {
+    this.#context.txn.core.guard.check(method, this.#context.live.name);
   }
 
   #handleOf(key: unknown): Uint8Array {

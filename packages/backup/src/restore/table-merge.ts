@@ -128,7 +128,8 @@ export class TableMerge {
     const restoredIds = Object.values(this.#ids);
     const tables = this.#tables.map((table) => ({ ...table, id: this.#ids[table.id] as number }));
     await this.#client.transaction(async (txn) => {
-      const affected = (await storedTables(this.#client, {})).filter(({ name }) => this.#definitions.has(name));
+      const stored = await txn.outside(() => storedTables(this.#client, {}));
+      const affected = stored.filter(({ name }) => this.#definitions.has(name));
       const taken = affected.find(({ id, name }) => !restoredIds.includes(id) && this.#definitions.get(name));
       if (taken !== undefined) {
         const text = `table "${taken.name}" was created in the target during the restore`;

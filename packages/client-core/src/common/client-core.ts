@@ -5,6 +5,7 @@ import type { Env } from '@tessera/env';
 import type { DirectStore } from '@tessera/grpc';
 import type { PdClient } from '@tessera/pd-client';
 import { BatchSizer } from './batch-sizer.ts';
+import { CallbackGuard } from './callback-guard.ts';
 import { DatabaseClock } from './database-clock.ts';
 import { Latches } from './latches.ts';
 import { SchemaLeases } from './schema-leases.ts';
@@ -16,13 +17,13 @@ export class ClientCore {
   readonly clock: DatabaseClock;
   readonly sweeper: Sweeper;
   readonly order: Latches;
+  readonly guard: CallbackGuard = new CallbackGuard();
   readonly schemaLeases: SchemaLeases = new SchemaLeases();
   readonly newUuid: () => string;
   /** Aborted with ClosedError when the client closes. */
   readonly closed: AbortSignal;
   readonly #store: DirectStore | undefined;
   #batchSizeMax: number | undefined;
-  #onWrite: ((operation: string) => void) | undefined;
 
   constructor(
     env: Pick<Env, 'clock' | 'random' | 'log'>,
@@ -35,7 +36,7 @@ export class ClientCore {
     setMaxListeners(0, closed);
     this.clock = new DatabaseClock(pd, env.clock);
     this.sweeper = new Sweeper(env, closed);
-    this.order = new Latches(env.clock, timeoutMs);
+    this.order = new Latches(env.clock, timeoutMs, false, () => this.guard.lockedKeys());
     this.newUuid = uuidGenerator(env.clock, env.random);
     this.closed = closed;
     this.#store = store;
@@ -62,15 +63,5 @@ export class ClientCore {
   /** Makes all pages and batches small, so that tests cross their boundaries with little data. */
   limitBatchSize(sizeMax: number | undefined): void {
     this.#batchSizeMax = sizeMax;
-  }
-
-  /** Sets the listener of {@link noteStandaloneWrite}. */
-  onStandaloneWrite(listener: (operation: string) => void): void {
-    this.#onWrite = listener;
-  }
-
-  /** Reports that the application has called a write that commits in a transaction of its own. */
-  noteStandaloneWrite(operation: string): void {
-    this.#onWrite?.(operation);
   }
 }

@@ -13,7 +13,7 @@
 import { fromLatin1, type KeySpan, probe } from '@tessera/base';
 import { type Clock, endsWithin, orAborted } from '@tessera/env';
 import { TaskLocal } from './callback-context.ts';
-import { AbortedError, DeadlineExceededError, UndeterminedError } from './errors.ts';
+import { AbortedError, DeadlineExceededError, InvalidArgumentError, UndeterminedError } from './errors.ts';
 import { KeyIndex, KeySet } from './key-index.ts';
 import { unansweredOf } from './unanswered.ts';
 
@@ -39,6 +39,9 @@ export interface WaitObserver {
   /** Called when a call waits for a lock, another transaction or a retry. */
   noteBlocked(): void;
 }
+
+/** Returns a write that has not ended yet, out of some selection, or undefined if there is none. */
+export type FindWrite = () => Latch | undefined;
 
 export interface WaitLimits {
   readonly signal?: AbortSignal | undefined;
@@ -67,6 +70,8 @@ export class Latch implements WaitObserver {
   isBlocked = false;
   /** Whether the database was unavailable for this call or, until it ends, for one that it has waited for. */
   sawOutage = false;
+  /** The call of {@link Latches.runBatches} that this latch belongs to, or that it waits for directly or indirectly. */
+  batches: Latch | undefined = undefined;
   /** The time that the call has waited, unless that counts against its timeout. */
   creditMs = 0;
   /** The index among the latches whose keys have not been computed, or -1. */
@@ -104,6 +109,7 @@ export class Latches {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #taskScans: TaskLocal<KeyIndex<Latch>> | undefined;
+  readonly #callersLocks: (() => readonly Uint8Array[]) | undefined;
   readonly #reads = new KeyIndex<Latch>();
   readonly #writes = new KeyIndex<Latch>();
   readonly #blockedWrites = new KeyIndex<Latch>();
@@ -114,8 +120,12 @@ export class Latches {
   readonly #counts = { reads: 0, writes: 0, waiting: 0, waitingScans: 0 };
   #nextPosition = 0;
 
-  /** `timeoutMs` limits the waits during an outage. The calls of one transaction all count as one task. */
-  constructor(clock: Clock, timeoutMs: number, isOneTask = false) {
+  /**
+   * `timeoutMs` limits the waits during an outage. The calls of one transaction all count as one task. `callersLocks`
+   * returns the keys that the transactions which are waiting for the current call have locked.
+   */
+  constructor(clock: Clock, timeoutMs: number, isOneTask = false, callersLocks?: () => readonly Uint8Array[]) {
+    this.#callersLocks = callersLocks;
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#taskScans = isOneTask ? undefined : new TaskLocal();
@@ -123,6 +133,11 @@ export class Latches {
 
   get hasWrites(): boolean {
     return this.#counts.writes > 0;
+  }
+
+  /** All latches that exist now precede this position. */
+  get nextPosition(): number {
+    return this.#nextPosition;
   }
 
   get waiting(): number {
@@ -136,10 +151,50 @@ export class Latches {
     work: (latch: Latch) => Promise<T>,
     limits?: WaitLimits,
     payload?: Payload,
+    onEnqueue?: (latch: Latch) => void,
   ): Promise<T> {
     const latch = new Latch(this, this.#nextPosition++, kind === 'write', keys, payload);
+    onEnqueue?.(latch);
     if (this.#enqueue(latch)) return this.#execute(latch, work);
     return this.#wait(latch, limits ?? {}, latch.position).then(() => this.#execute(latch, work));
+  }
+
+  /**
+   * Runs a write of a whole range that takes several transactions. Later writes in the range wait for all of them. It
+   * must report that it is blocked when the first one has not finished the work, so that reads wait no longer.
+   */
+  runBatches<T>(range: KeySpan, work: (latch: Latch) => Promise<T>, limits: WaitLimits = {}): Promise<T> {
+    return this.run(
+      'write',
+      () => [range],
+      work,
+      limits,
+      undefined,
+      (latch) => (latch.batches = latch),
+    );
+  }
+
+  /** Returns a write on one of the keys that precedes `position`, whether or not it is blocked. */
+  writeBefore(set: KeySet, position: number): Latch | undefined {
+    this.#indexAll();
+    return this.#blockedWrites.findBefore({ position, set }) ?? this.#writes.findBefore({ position, set });
+  }
+
+  /** Waits until `find` returns no write, without delaying other calls. `onBlocked` may throw to end the wait. */
+  async awaitWrites(find: FindWrite, limits: WaitLimits, onBlocked?: () => void): Promise<void> {
+    const clock = this.#clock;
+    const deadlineMs = clock.monotonicMs() + this.#timeoutMs;
+    const wait = async (): Promise<void> => {
+      for (let write = find(); write !== undefined; write = find()) {
+        this.#checkNotWaitingForCaller(write.batches);
+        if (write.isBlocked) onBlocked?.();
+        const changed = (write.changed ??= Promise.withResolvers()).promise;
+        if (!write.sawOutage || limits.timeoutMs !== undefined) await changed;
+        else if (!(await endsWithin(clock, Math.max(0, deadlineMs - clock.monotonicMs()), changed)))
+          throw timedOut(this.#timeoutMs);
+      }
+    };
+    await withinLimits(clock, wait(), limits);
   }
 
   /**
@@ -302,6 +357,8 @@ export class Latches {
       const earlier =
         predicate === undefined ? this.#conflictOf(latch) : this.#unknownAddition(latch, predicate, added);
       if (earlier !== undefined) {
+        if (latch.isWrite) this.#checkNotWaitingForCaller(earlier.batches);
+        if (latch.batches !== latch) latch.batches = earlier.batches;
         if (earlier.isBlocked) this.block(latch);
         const changed = (earlier.changed ??= Promise.withResolvers()).promise;
         // During an outage, queued calls fail together instead of waiting for one timeout each.
@@ -318,6 +375,18 @@ export class Latches {
         return this.#grant(latch, position);
       }
     }
+  }
+
+  /** A write of a range waits for the locks in it, so the callback of their transaction cannot wait for that write. */
+  #checkNotWaitingForCaller(batches: Latch | undefined): void {
+    const locked = batches === undefined || batches.isReleased ? [] : (this.#callersLocks?.() ?? []);
+    if (locked.length === 0) return;
+    const set = new KeySet(locked);
+    if (batches?.set.ranges.some((range) => set.hasKeyIn(range)) !== true) return;
+    throw new InvalidArgumentError(
+      'the call would wait for an earlier deletion of its range, which waits for a lock of the transaction whose ' +
+        'callback has made the call; use within(tx), or make the call after the transaction',
+    );
   }
 
   /** Returns an earlier write that can add unknown keys to the predicate. Otherwise `added` gets those that writes can add. */

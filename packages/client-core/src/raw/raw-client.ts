@@ -81,7 +81,7 @@ export class RawClient {
     this.#keys = keys;
     this.#route = { router, keys };
     this.#commands = rawCommands(keys, new ValueSlab());
-    this.#order = new RawOrder(watching.env.clock, this.#route, this.#commands);
+    this.#order = new RawOrder(watching.env.clock, this.#route, this.#commands, watching.txn.core.guard);
   }
 
   /** @internal The number of calls that wait for earlier ones. */

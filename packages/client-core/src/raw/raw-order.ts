@@ -9,6 +9,7 @@
 import { copyBytes } from '@tessera/base';
 import type { Clock } from '@tessera/env';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
+import { type CallbackGuard, strayCall } from '../common/callback-guard.ts';
 import { type ClientError, OverloadedError, RequestRejectedError, UndeterminedError } from '../common/errors.ts';
 import { type CallKeys, type Latch, Latches, type Payload, withinLimits } from '../common/latches.ts';
 import { addUnanswered, unansweredOf } from '../common/unanswered.ts';
@@ -50,8 +51,10 @@ export class RawOrder {
   readonly #route: Route;
   readonly #commands: RawCommands;
   readonly #latches: Latches;
+  readonly #guard: CallbackGuard;
 
-  constructor(clock: Clock, route: Route, commands: RawCommands) {
+  constructor(clock: Clock, route: Route, commands: RawCommands, guard: CallbackGuard) {
+    this.#guard = guard;
     this.#clock = clock;
     this.#route = route;
     this.#commands = commands;
@@ -78,6 +81,7 @@ export class RawOrder {
     send: (limits: CallLimits) => Promise<T>,
     request?: PointRequest,
   ): Promise<T> {
+    if (this.#guard.current !== undefined) return Promise.reject(strayCall('a method of client.raw'));
     const { router } = this.#route;
     const { waiting } = this;
     const limits = router.limits(options);

@@ -92,6 +92,8 @@ export interface CommitPlan {
 
 /** Observes the waits of a transaction, and may change how it commits (`contention.ts`). */
 export interface Supervisor extends WaitObserver {
+  /** Releases what the attempt holds to keep rivals away. */
+  endAttempt(): void;
   prepareCommit(plan: CommitPlan, operation: Operation): CommitPlan | Promise<CommitPlan>;
   beforePrewrite(mutations: readonly Mutation[]): void;
   /** Returns true if it has removed one of the `locks` that block a prewrite. Rejects if the transaction gives way. */

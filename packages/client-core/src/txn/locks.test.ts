@@ -536,7 +536,7 @@ test('client.transaction: retries conflicts up to maxAttempts, and rethrows erro
   let runs = 0;
   const conflicting = async (txn: Transaction): Promise<number> => {
     await txn.put('k', String(++runs));
-    if (runs <= 2) await put(client, { k: 'other' });
+    if (runs <= 2) await txn.outside(() => put(client, { k: 'other' }));
     return runs;
   };
   assert.equal(await cluster.until(client.transaction(conflicting)), 3);

@@ -10,6 +10,7 @@ import { checkArgument, FUNCTION } from '../common/option-check.ts';
 import { BufferMemory } from '../common/write-memory.ts';
 import type { Supervisor } from './committer.ts';
 import { ContentionManager } from './contention.ts';
+import { EarlierWrites } from './earlier-writes.ts';
 import type { Operation } from './operation.ts';
 import { Transaction } from './transaction.ts';
 import type { TxnContext } from './txn-context.ts';
@@ -22,22 +23,25 @@ export async function beginTransaction(
   context: TxnContext,
   options: BeginOptions,
   supervisor?: Supervisor,
+  earlier?: EarlierWrites,
 ): Promise<Transaction> {
   BEGIN_OPTIONS.check('transaction', options);
   const startTs = context.tryTimestamp(options) ?? (await context.timestamp(context.operation('begin', options)));
-  return new Transaction(context, startTs, options, supervisor);
+  return new Transaction(context, startTs, options, supervisor, earlier);
 }
 
 export async function runTransaction<T>(
   context: TxnContext,
   work: (txn: Transaction) => Promise<T>,
   options: RunOptions,
+  isOrdered = false,
 ): Promise<T> {
   const { maxAttempts = DEFAULT_ATTEMPTS } = options;
   checkArgument('transaction', 'the first argument', work, FUNCTION);
   if (!(maxAttempts >= 1)) throw new InvalidArgumentError(`maxAttempts must be at least 1, not ${maxAttempts}`);
   const { env, router } = context;
   const contention = new ContentionManager(context, options);
+  const earlier = isOrdered ? EarlierWrites.now(context) : undefined;
   const memory = router.directStore && new BufferMemory(router.directStore);
   /** The wait for the range commands that have rejected a commit. */
   let fenced: Operation | undefined;
@@ -46,7 +50,7 @@ export async function runTransaction<T>(
     if (waiting !== undefined) await waiting;
     for (let attempt = 1; ; attempt++) {
       const beganMs = env.clock.monotonicMs();
-      const txn = await beginTransaction(context, options, contention);
+      const txn = await beginTransaction(context, options, contention, earlier);
       txn.reserveIn(memory);
       let failure: TransactionError | undefined;
       try {
@@ -82,7 +86,9 @@ export async function runTransaction<T>(
         if (!isRetryable || attempt >= maxAttempts) throw error;
         failure = error;
       }
-      await contention.waitAfter(txn, failure, attempt, env.clock.monotonicMs() - beganMs);
+      const attemptMs = env.clock.monotonicMs() - beganMs;
+      if (earlier !== undefined) await earlier.waitAfterAbort(options);
+      await contention.waitAfter(txn, failure, attempt, attemptMs);
     }
   } finally {
     contention.endAttempt();

@@ -9,9 +9,10 @@
  */
 
 import { copyBytes, latin1 } from '@tessera/base';
+import { outsideCallbacks } from '../common/callback-guard.ts';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
-import { Latches } from '../common/latches.ts';
-import { checkArgument, checkCall, LIST } from '../common/option-check.ts';
+import { type FindWrite, Latch, Latches } from '../common/latches.ts';
+import { checkArgument, checkCall, FUNCTION, LIST } from '../common/option-check.ts';
 import type { BufferMemory } from '../common/write-memory.ts';
 import type { ContextExtra } from '../routing/call.ts';
 import type { StoreRange } from '../routing/fan-out.ts';
@@ -19,6 +20,7 @@ import { type Bytes, isByteArray, ownRange, rangeOf, toBytes } from '../routing/
 import type { KvPair } from '../routing/kv-pair.ts';
 import type { CallOptions } from '../routing/router.ts';
 import { type CommitPlan, Committer, type Supervisor } from './committer.ts';
+import { EarlierWrites } from './earlier-writes.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { type HeldLock, leavesLock, mutationsOf } from './mutations.ts';
 import type { Operation } from './operation.ts';
@@ -38,6 +40,7 @@ import {
   type LockKeysOptions,
   type LockOptions,
   type ReadOptions,
+  type RunOptions,
   readingOf,
   TXN_PUT_OPTIONS,
   TXN_SCAN_OPTIONS,
@@ -45,6 +48,7 @@ import {
   transactionExtraOf,
 } from './txn-options.ts';
 import { type Checkpoint, detached, WriteBuffer } from './write-buffer.ts';
+import { trackWrites, WriteTracker } from './write-tracker.ts';
 
 const DEFAULT_MAX_BYTES = 100 * 1024 * 1024;
 
@@ -73,7 +77,7 @@ export class Transaction {
   /** @internal Present if `client.transaction` runs this transaction. */
   readonly supervisor: Supervisor | undefined;
   readonly #context: TxnContext;
-  readonly #options: BeginOptions;
+  readonly #options: RunOptions;
   readonly #limits: CallOptions | undefined;
   readonly #extra: ContextExtra | undefined;
   readonly #snapshot: Snapshot;
@@ -92,10 +96,23 @@ export class Transaction {
   #readingQueues: StepQueue[] | undefined;
   /** Orders the calls of a pessimistic transaction, whose writes reach the buffer only when they have their locks. */
   #order: Latches | undefined;
+  readonly #earlier: EarlierWrites | undefined;
+  #tracker: WriteTracker | undefined;
   #state: TransactionState = 'active';
 
+  static {
+    trackWrites(Transaction.prototype, ['batchPut', 'insert', 'lockKeys'], (txn) => txn);
+  }
+
   /** Use `client.begin`. */
-  constructor(context: TxnContext, startTs: bigint, options: BeginOptions, supervisor?: Supervisor) {
+  constructor(
+    context: TxnContext,
+    startTs: bigint,
+    options: BeginOptions,
+    supervisor?: Supervisor,
+    earlier?: EarlierWrites,
+  ) {
+    this.#earlier = earlier;
     this.#context = context;
     this.supervisor = supervisor;
     this.startTs = startTs;
@@ -142,6 +159,84 @@ export class Transaction {
   /** @internal What the transaction has written, locked and, if it is serializable, read. */
   get accesses(): { writes: WriteBuffer; locks: ReadonlyMap<string, HeldLock>; reads: ReadSet | undefined } {
     return { writes: this.#buffer, locks: this.#locks.held, reads: this.#reads };
+  }
+
+  // The callback
+
+  /**
+   * Calls `work`, whose calls on the client are then allowed in this transaction's callback. They are independent of the
+   * transaction: they do not see its writes, are not validated or rolled back, and are repeated if the callback is retried.
+   */
+  outside<T>(work: () => T): T {
+    checkArgument('outside', 'the argument', work, FUNCTION);
+    return outsideCallbacks(work, this);
+  }
+
+  /** @internal Runs the application's callback under the guard, and then settles the writes that it has left. */
+  async runCallback<T>(callback: () => T | Promise<T>): Promise<T> {
+    const result = await this.#context.core.guard.run(this, callback, () => this.#tracker?.beginSettling());
+    if (this.hasUnsettledWrites) await this.settleWrites();
+    return result;
+  }
+
+  /** @internal Returns the promise that the application gets for a write. If its error is not handled, the commit fails. */
+  trackWrite<T>(write: Promise<T>): Promise<T> {
+    if (this.#state !== 'active') return write;
+    return (this.#tracker ??= new WriteTracker(this.#context.env.tasks)).track(write);
+  }
+
+  /** @internal Makes the commit wait for a read of entries or rows that the application may not have awaited. */
+  trackRead<T>(read: Promise<T>): Promise<T> {
+    if (this.#state === 'active') (this.#tracker ??= new WriteTracker(this.#context.env.tasks)).trackRead(read);
+    return read;
+  }
+
+  /** @internal Whether {@link Transaction.settleWrites} has anything to wait for or to report. */
+  get hasUnsettledWrites(): boolean {
+    return this.#state === 'active' && this.#tracker?.isSettled === false;
+  }
+
+  /** @internal Waits for the writes that the application has not awaited, and rejects with an error that it has not handled. */
+  async settleWrites(): Promise<void> {
+    if (this.hasUnsettledWrites) await this.#tracker?.settle();
+  }
+
+  /** @internal Returns the application's keys that are locked in the stores. */
+  lockedKeys(): Uint8Array[] {
+    return [...this.#locks.held.values()].flatMap(({ key, isHeld }) =>
+      isHeld ? [this.#context.keys.userKey(key)] : [],
+    );
+  }
+
+  // The order among the calls of the client
+
+  /** @internal The writes that were pending when the application called this transaction, or the single call that runs it. */
+  get earlierWrites(): EarlierWrites | undefined {
+    const { call } = this.#options;
+    return this.#earlier ?? (call instanceof Latch ? new EarlierWrites(this.#context, call.position) : undefined);
+  }
+
+  /** @internal Waits for some of the {@link Transaction.earlierWrites}. Returns undefined if they have all ended. */
+  waitForWrites(writes: FindWrite, options: LockOptions): Promise<void> | undefined {
+    if (writes() === undefined) return undefined;
+    // They may be waiting for their turn on a contended key.
+    this.supervisor?.endAttempt();
+    const { core, router } = this.#context;
+    const limits = this.#limited(options);
+    const onBlocked = (): void => {
+      this.#options.call?.noteBlocked();
+      const mayHoldLocks = this.#locks.held.size > 0 || this.#underWay.size > 1;
+      const mustNotWait = mayHoldLocks || (options.lockWaitMs ?? this.#options.lockWaitMs) !== undefined;
+      if (this.isPessimistic && mustNotWait && this.#earlier !== undefined) throw this.#earlier.abortFor(writes);
+    };
+    return core.order.awaitWrites(writes, this.isPessimistic ? router.limits(limits) : limits, onBlocked);
+  }
+
+  /** HOT */
+  #waitForKeys(writes: readonly { readonly key: Uint8Array }[], options: LockOptions): Promise<void> | undefined {
+    const { core, keys } = this.#context;
+    if (this.#earlier === undefined || !core.order.hasWrites) return undefined;
+    return this.waitForWrites(this.#earlier.ofKeys(writes.map(({ key }) => keys.userKey(key))), options);
   }
 
   // Reads
@@ -234,13 +329,24 @@ export class Transaction {
   // Writes
 
   /** Writes a value. In a pessimistic transaction this locks the key, as every write does. */
-  async put(key: Bytes, value: Bytes, options: LockOptions = {}): Promise<void> {
-    TXN_PUT_OPTIONS.check('txn.put', options ?? {});
-    const storeKey = this.#start(key);
-    const bytes = own(value);
-    this.reserve(bytes.length);
-    if (this.isPessimistic) await this.#write([storeKey], options, () => this.#buffer.put(storeKey, bytes));
-    else this.#buffer.put(storeKey, bytes);
+  put(key: Bytes, value: Bytes, options: LockOptions = {}): Promise<void> {
+    return this.#writeOne(options, () => {
+      TXN_PUT_OPTIONS.check('txn.put', options ?? {});
+      const write = { key: this.#start(key), value: own(value) };
+      this.reserve(write.value.length);
+      return write;
+    });
+  }
+
+  /** HOT: a write that succeeds at once needs no tracking. */
+  #writeOne(options: LockOptions, prepare: () => PendingWrite): Promise<void> {
+    try {
+      const { key, value } = prepare();
+      const write = (): void => (value === undefined ? this.#buffer.delete(key) : this.#buffer.put(key, value));
+      return this.isPessimistic ? this.trackWrite(this.#write([key], options, write)) : Promise.resolve(write());
+    } catch (error) {
+      return this.trackWrite(Promise.reject(error));
+    }
   }
 
   /** Writes many values. A pessimistic transaction locks all their keys in one operation. */
@@ -342,11 +448,12 @@ export class Transaction {
   }
 
   /** Deletes a key. Deleting a key that does not exist succeeds. */
-  async delete(key: Bytes, options: LockOptions = {}): Promise<void> {
-    checkCall('txn.delete', arguments, 1);
-    LOCK_OPTIONS.check('txn.delete', options ?? {});
-    const storeKey = this.#start(key);
-    await this.#write([storeKey], options, () => this.#buffer.delete(storeKey));
+  delete(key: Bytes, options: LockOptions = {}): Promise<void> {
+    return this.#writeOne(options, () => {
+      checkCall('txn.delete', arguments, 1);
+      LOCK_OPTIONS.check('txn.delete', options ?? {});
+      return { key: this.#start(key), value: undefined };
+    });
   }
 
   // Locks
@@ -417,13 +524,21 @@ export class Transaction {
   // Commit and rollback
 
   /**
-   * Commits the transaction, including pending writes that were not awaited. Returns the commit timestamp, or the start
-   * timestamp if nothing was written. Rejects with {@link UndeterminedError} if the response was lost and the outcome
-   * is unknown.
+   * Commits the transaction, including pending writes that were not awaited. If a write has failed and its error was not
+   * handled, it rolls back and rejects with that error. Returns the commit timestamp, or the start timestamp if nothing
+   * was written. Rejects with {@link UndeterminedError} if the response was lost and the outcome is unknown.
    */
   async commit(options: CallOptions = {}): Promise<bigint> {
     CALL_OPTIONS.check('txn.commit', options);
-    while (this.#underWay.size > 0) await Promise.allSettled(this.#underWay);
+    while (this.#underWay.size > 0 || this.hasUnsettledWrites) {
+      try {
+        await this.settleWrites();
+      } catch (error) {
+        await this.rollback();
+        throw error;
+      }
+      await Promise.allSettled(this.#underWay);
+    }
     this.#check();
     const { held } = this.#locks;
     const mutations = mutationsOf(this.#buffer, held);
@@ -455,6 +570,9 @@ export class Transaction {
       supervisor: this.supervisor,
     };
     try {
+      // A pessimistic transaction has waited before it locked each key.
+      const waiting = this.isPessimistic ? undefined : this.#waitForKeys(mutations, options);
+      if (waiting !== undefined) await waiting;
       const operation = this.#operation('commit', options);
       const prepared = this.supervisor?.prepareCommit(plan, operation) ?? plan;
       const commitTs = await new Committer(
@@ -613,6 +731,8 @@ export class Transaction {
       lockWaitMs: options?.lockWaitMs ?? this.#options.lockWaitMs,
     };
     const requests = [...wanted.values()];
+    const waiting = this.#waitForKeys(requests, options ?? {});
+    if (waiting !== undefined) await waiting.then(() => this.#check());
     const values = await this.#locks.lock(requests, wish, this.#operation('lock', options ?? {}));
     if (this.#state !== 'active') await this.#giveBack(requests);
     then();

@@ -94,6 +94,11 @@ export class LiveTable {
     return new Layout(stored, this.#declared?.table, this.#declared?.defaults);
   }
 
+  /** The state of the table's client. */
+  get context(): TxnContext {
+    return this.#txn;
+  }
+
   /** The most recent definition, however old. */
   get cachedTable(): StoredTable {
     return this.#known.stored;

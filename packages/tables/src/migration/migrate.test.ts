@@ -11,7 +11,7 @@ import { changeTable } from '../catalog/catalog.ts';
 import { op } from '../definition/filter.ts';
 import { DuplicateRowError, MigrationError, TableChangedError } from '../definition/table-errors.ts';
 import { NO_WRITER, writerKey } from '../definition/table-keys.ts';
-import { tableTest } from '../testing/table-test.ts';
+import { advanceInSmallSteps, tableTest } from '../testing/table-test.ts';
 import type { Migration, Migrator } from './migration-types.ts';
 
 const V1 = { name: 'products', columns: { id: 'int', name: 'text', price: 'int?' }, primaryKey: 'id' } as const;
@@ -78,7 +78,10 @@ tableTest('migrate: invalid lists and steps are rejected with their cause', asyn
     [/cannot contain json/, (m) => m.changeColumn('products', 'name', 'json')],
     [/during its transaction/, (m) => m.transaction(() => m.dropTtl('products'), { id: 'step3' })],
     [/another step's callback/, (m) => m.updateRows('products', () => m.dropTtl('products') as never, { id: 'step4' })],
-    [/migrate was called during/, (m) => m.transaction(() => client.migrate(one(up, 'inner')), { id: 'step5' })],
+    [
+      /migrate was called during/,
+      (m) => m.transaction((txn) => txn.outside(() => client.migrate(one(up, 'inner'))), { id: 'step5' }),
+    ],
     [
       /migrate was called during/,
       (m) => m.transaction(async () => (await cluster.client()).migrate(one(up, 'inner')), { id: 'step6' }),
@@ -244,31 +247,35 @@ for (const isLate of [false, true]) {
   );
 }
 
-tableTest('updateRows: after a failure it resumes at its batch, and the table cannot be altered', async (client) => {
-  const table = await client.table(V1);
-  await table.insert(products(300));
-  const cause = new Error('no price');
-  const failing = one((m) =>
-    m.updateRows('products', ({ id }) => (id === 200 ? Promise.reject(cause) : { price: op.increment(1) }), {
-      id: 'add',
-    }),
-  );
-  await assert.rejects(client.migrate(failing), (error) => error instanceof MigrationError && error.cause === cause);
-  const [{ state, current } = assert.fail()] = await client.migrations();
-  assert.deepEqual([state, current], ['failed', { step: 'updateRows(products)', rows: 128 }]);
-  await assert.rejects(table.dropColumn('price'), /until migration "001" has finished/);
-  await table.insert({ id: -1, name: 'before the cursor', price: -1 });
-  // Starting over after another step would change the first rows twice.
-  await assert.rejects(client.migrate(one((m) => m.dropTtl('products'))), /was recorded as updateRows/);
-  const corrected = (): object => ({ price: op.increment(1) });
-  await assert.rejects(client.migrate(one((m) => m.updateRows('products', corrected, { id: 'other' }))), /id: 'add'/);
-  await client.migrate(one((m) => m.updateRows('products', corrected, { id: 'add' })));
-  assert.deepEqual(
-    (await table.all()).filter(({ id, price }) => price !== id + 1),
-    [],
-  );
-  assert.equal(await keyCount(client, 'products'), 301);
-});
+tableTest(
+  'updateRows: after a failure it resumes at its batch, and the table cannot be altered',
+  async (client, cluster) => {
+    advanceInSmallSteps(cluster);
+    const table = await client.table(V1);
+    await table.insert(products(300));
+    const cause = new Error('no price');
+    const failing = one((m) =>
+      m.updateRows('products', ({ id }) => (id === 200 ? Promise.reject(cause) : { price: op.increment(1) }), {
+        id: 'add',
+      }),
+    );
+    await assert.rejects(client.migrate(failing), (error) => error instanceof MigrationError && error.cause === cause);
+    const [{ state, current } = assert.fail()] = await client.migrations();
+    assert.deepEqual([state, current], ['failed', { step: 'updateRows(products)', rows: 128 }]);
+    await assert.rejects(table.dropColumn('price'), /until migration "001" has finished/);
+    await table.insert({ id: -1, name: 'before the cursor', price: -1 });
+    // Starting over after another step would change the first rows twice.
+    await assert.rejects(client.migrate(one((m) => m.dropTtl('products'))), /was recorded as updateRows/);
+    const corrected = (): object => ({ price: op.increment(1) });
+    await assert.rejects(client.migrate(one((m) => m.updateRows('products', corrected, { id: 'other' }))), /id: 'add'/);
+    await client.migrate(one((m) => m.updateRows('products', corrected, { id: 'add' })));
+    assert.deepEqual(
+      (await table.all()).filter(({ id, price }) => price !== id + 1),
+      [],
+    );
+    assert.equal(await keyCount(client, 'products'), 301);
+  },
+);
 
 tableTest('dropColumn: repeating the calls that replaced a column destroys nothing', async (client, _, warnings) => {
   const both = await client.table(withColumns({ exact: 'decimal(8,2)?' }));
@@ -439,7 +446,8 @@ async function advisedId(migration: Promise<unknown>): Promise<string> {
   return /abandon\('([\w-]+)'\)/.exec(message)?.[1] ?? assert.fail(message);
 }
 
-tableTest('identity: a step from the same helper does not inherit the progress of another', async (client) => {
+tableTest('identity: a step from the same helper does not inherit the progress of another', async (client, cluster) => {
+  advanceInSmallSteps(cluster);
   const table = await client.table(V1);
   await table.insert(products(300));
   const scale = (m: Migrator, factor: number, failsAt = -1): Promise<void> =>
@@ -668,28 +676,32 @@ tableTest(
   },
 );
 
-tableTest('migrate: an abort keeps the batches, and a step after the end of up is rejected', async (client) => {
-  const table = await client.table(V1);
-  await table.insert(products(300));
-  const stop = new AbortController();
-  let migrator: Migrator | undefined;
-  const list = one(async (m) => {
-    migrator = m;
-    await m.updateRows(
-      'products',
-      ({ price }) => {
-        stop.abort();
-        return { price: price + 1 };
-      },
-      { id: 'step11' },
-    );
-  });
-  await assert.rejects(client.migrate(list, { signal: stop.signal }), { name: 'AbortedError' });
-  assert.partialDeepStrictEqual(await client.migrations(), [{ state: 'unfinished', current: { rows: 128 } }]);
-  await client.migrate(list);
-  await assert.rejects(migrator?.dropTable('products') ?? Promise.resolve(), /after its up\(\) had returned/);
-  assert.equal(await table.sum('price'), 150 * 301);
-});
+tableTest(
+  'migrate: an abort keeps the batches, and a step after the end of up is rejected',
+  async (client, cluster) => {
+    advanceInSmallSteps(cluster);
+    const table = await client.table(V1);
+    await table.insert(products(300));
+    const stop = new AbortController();
+    let migrator: Migrator | undefined;
+    const list = one(async (m) => {
+      migrator = m;
+      await m.updateRows(
+        'products',
+        ({ price }) => {
+          stop.abort();
+          return { price: price + 1 };
+        },
+        { id: 'step11' },
+      );
+    });
+    await assert.rejects(client.migrate(list, { signal: stop.signal }), { name: 'AbortedError' });
+    assert.partialDeepStrictEqual(await client.migrations(), [{ state: 'unfinished', current: { rows: 128 } }]);
+    await client.migrate(list);
+    await assert.rejects(migrator?.dropTable('products') ?? Promise.resolve(), /after its up\(\) had returned/);
+    assert.equal(await table.sum('price'), 150 * 301);
+  },
+);
 
 tableTest('identity: a loop with ids skips the calls that have completed, in any order', async (client) => {
   const calls: string[] = [];
@@ -768,7 +780,7 @@ tableTest('order: a late step is refused if it shares data with a later migratio
     (m) => m.addColumn('products', 'gross', 'int?', { backfill: ({ price }) => price }),
     (m) => m.transaction((txn) => table.within(txn).delete(1), { id: 'step18' }),
     (m) => m.transaction((txn) => txn.put('original', 'late'), { id: 'step19' }),
-    (m) => m.transaction(async (txn) => other.within(txn).patch(1, await priceOf()), { id: 'step20' }),
+    (m) => m.transaction(async (txn) => other.within(txn).patch(1, await txn.outside(priceOf)), { id: 'step20' }),
     (m) => priceOf().then((changes) => m.updateRows('other', () => changes, { id: 'step21' })),
     (m) => m.dropTtl('products'),
     (m) => m.updateRows('other', priceOf, { id: 'step22' }),

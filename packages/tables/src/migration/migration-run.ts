@@ -52,8 +52,6 @@ export interface MigrationScope<Tx> {
   readonly namespace?: string;
   /** Runs the transactions that callbacks receive, which must be optimistic. */
   readonly transact: Transact<Tx>;
-  /** Waits for the calls that a callback has not awaited. */
-  readonly settle?: (tx: Tx) => Promise<unknown>;
   /** Checks the arguments of `updateEntries`, which only a scope with this function has. */
   readonly walkEntries?: (prefix: unknown, change: (...args: never[]) => unknown) => EntryWalk<Tx>;
 }
@@ -239,8 +237,8 @@ export class MigrationRun<Tx> {
     }
   }
 
-  async #settle(txn: Transaction, tx: Tx): Promise<void> {
-    await this.#context.settle?.(tx);
+  async #settle(txn: Transaction): Promise<void> {
+    await txn.settleWrites();
     await txn.enqueue(async () => {});
   }
 
@@ -504,7 +502,7 @@ export class MigrationRun<Tx> {
     const { transact, txn: context } = this.#context;
     return this.#advanceWith(transact, async (txn, tx) => {
       const changes = await effect(txn, tx);
-      await this.#settle(txn, tx);
+      await this.#settle(txn);
       for (const key of new Footprint(txn, undefined).keys()) this.#writes.add(context.keys.userKey(key));
       await this.#checkOrder(step);
       return { ...changes, touched: this.#touched };

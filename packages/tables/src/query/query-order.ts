@@ -2,7 +2,8 @@
  * Gives a query outside a transaction its position among the calls of its client (`common/latches.ts`). Its keys are
  * the primary keys that its conditions allow. If it takes only some rows of those ranges, and overlaps with another call,
  * it first finds its rows. A query that does not restrict the primary key at all names no keys: lookups and updates by an
- * index would otherwise wait for every write of their table.
+ * index would otherwise wait for every write of their table. If it writes, it is ordered with the other writes of its rows
+ * when those are known (`query-write.ts` and `write/pending-queries.ts`).
  */
 
 import { type KeySpan, reportUnexpected, TesseraError } from '@tessera/base';
@@ -14,6 +15,7 @@ import { isSimple, matches, type Term, termsOf } from '../definition/condition.t
 import { type Assignments, Increment, type Layout, type Values } from '../definition/layout.ts';
 import { chooseAccess } from '../read/access.ts';
 import { openReader, readAll } from '../read/table-read.ts';
+import { addPendingQuery } from '../write/pending-queries.ts';
 
 /** A query that selects more rows than this keeps its ranges until it runs, which bounds the cost of the extra search. */
 const FOUND_ROWS_MAX = 1000; // DRAWN: 1
@@ -52,8 +54,15 @@ export function inCallOrder<T>(
   options: CallOptions,
   work: (call: Latch) => Promise<T>,
 ): Promise<T> {
-  const kind = change === undefined ? 'read' : 'write';
-  return query.context.txn.core.order.run(kind, () => keysOf(query, kind, options), work, options, change);
+  const { txn, live } = query.context;
+  if (change === undefined) return txn.core.order.run('read', () => keysOf(query, 'read', options), work, options);
+  let pending: Disposable | undefined;
+  const register = (latch: Latch): void => {
+    pending = addPendingQuery(txn, live.cachedLayout, query.conditions, latch);
+  };
+  return txn.core.order
+    .run('write', () => keysOf(query, 'write', options), work, options, change, register)
+    .finally(() => pending?.[Symbol.dispose]());
 }
 
 function keysOf(query: Selected, kind: 'read' | 'write', options: CallOptions): (Uint8Array | KeySpan)[] | Predicate {

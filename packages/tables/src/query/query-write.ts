@@ -45,6 +45,9 @@ export async function writeSelected(
   const rows = await readAll(openReader(source, { ...query, columns: source.layout.primary }));
   let changes = rows.map((row) => changeOf(source.layout.handleOf(row), assignments));
   call?.narrow(() => changes.map(({ handle }) => source.layout.rowKey(handle)));
+  // The latch of a query that does not restrict the primary key has named no keys, and has waited for none.
+  const earlier = call && txn.earlierWrites?.ofKeys(changes.map(({ handle }) => source.layout.rowKey(handle)));
+  if (earlier !== undefined) await txn.waitForWrites(earlier, options);
   if (txn.isPessimistic) {
     // The write locks and changes the newest version of each row, which may no longer satisfy the conditions.
     const { runPlan } = await import('../read/local-plan.ts');

@@ -5,7 +5,7 @@
 
 import { isPlain } from '@tessera/base';
 import type { CallOptions, Latch } from '@tessera/client-core';
-import { copyArgument } from '@tessera/client-core';
+import { copyArgument, trackWrites } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { CALL_RULES, checkArity, checkCall, checkChoice, type Rules, show } from '@tessera/client-core/option-check';
 import { runWrite } from '../catalog/table-context.ts';
@@ -78,6 +78,11 @@ export type JoinColumns<C extends Columns, D extends Columns> = { readonly [N in
 const USE_FILTER = 'use filter(), orderBy() and limit() before it';
 const PAGE_RULES = { ...CALL_RULES, limit: true, cursor: true } as const;
 const DEFAULT_PAGE_ROWS = 100;
+
+/** Throws InvalidArgumentError if the callback of a transaction has made a call that belongs to none. */
+function checkGuard(method: string, { txn, context }: QueryParts): void {
+  if (txn === undefined) context.txn.core.guard.check(method, context.live.name);
+}
 
 /** A query on a table with the columns `C`, which returns rows of the type `R`. */
 export class Query<C extends Columns, R = Row<C>> {
@@ -181,6 +186,7 @@ export class Query<C extends Columns, R = Row<C>> {
    */
   async *pages(options?: CallOptions): AsyncGenerator<R[], void, undefined> {
     checkCall('pages', arguments, 0, USE_FILTER);
+    checkGuard('a query', this.#parts);
     const run = await QueryRun.open(this.#parts, { ...optionsOf('pages', options, CALL_RULES, USE_FILTER) });
     using _ = run.source.snapshot.hold();
     const reader = openReader(run.source, run.query);
@@ -278,7 +284,14 @@ export class Query<C extends Columns, R = Row<C>> {
     known: Rules<CallOptions>,
     call: (options: CallOptions) => Promise<T>,
   ): Promise<T> {
-    return limited(this.#parts.context.txn.env.clock, method, optionsOf(method, options, known, USE_FILTER), call);
+    checkGuard('a query', this.#parts);
+    const result = limited(
+      this.#parts.context.txn.env.clock,
+      method,
+      optionsOf(method, options, known, USE_FILTER),
+      call,
+    );
+    return this.#parts.txn?.trackRead(result) ?? result;
   }
 
   // Aggregates
@@ -357,6 +370,11 @@ export class Query<C extends Columns, R = Row<C>> {
 export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
   readonly #parts: QueryParts;
 
+  static {
+    const prototype = Selection.prototype as Selection<Columns>;
+    trackWrites(prototype, ['patch', 'delete'], (own) => own.#parts.txn ?? own.#parts.context.txn.core.guard.current);
+  }
+
   /** Use `table.filter`. */
   constructor(parts: QueryParts) {
     super(parts);
@@ -396,7 +414,7 @@ export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
     }
     const options = optionsOf<TableWriteOptions<unknown>>(method, given, WRITE_RULES, USE_FILTER);
     const names = returnedNames(context.live.cachedLayout, options.returning);
-    if (txn === undefined) context.txn.core.noteStandaloneWrite(`a write to the table ${context.live.name}`);
+    checkGuard(method, this.#parts);
     const result = await limited(context.txn.env.clock, method, options, (limits) => {
       const write = (call?: Latch): Promise<WriteResult> =>
         runWrite(context, txn, limits, call, (own) => writeSelected(own, this.#parts, assignments, limits, call));

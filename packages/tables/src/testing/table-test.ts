@@ -16,3 +16,8 @@ export function tableTest(title: string, body: Body): void {
     await cluster.until(body(await cluster.client(), cluster, warnings), 600_000);
   });
 }
+
+/** Virtual time jumps to the next timer while callbacks run. With frequent timers, no batch reaches its time limit. */
+export function advanceInSmallSteps(cluster: TestCluster): void {
+  cluster.env.clock.setTimer(20, () => advanceInSmallSteps(cluster));
+}

@@ -12,6 +12,7 @@ import type { Index } from '../definition/index-entry.ts';
 import { type Assignments, type Layout, type Omitted, type PlainRow, sizeBytesOf } from '../definition/layout.ts';
 import { findNamed } from '../definition/stored-table.ts';
 import type { UpsertOptions } from '../definition/table-options.ts';
+import { afterPendingQueries } from './pending-queries.ts';
 import { duplicate, REVISIT, type RowChange, readRowsAhead, type WriteResult, writeRows } from './row-writer.ts';
 import { findOwners, uniqueKeyOf } from './unique-scan.ts';
 
@@ -150,6 +151,8 @@ export class NewRows {
       }
       return { before: undefined, after, wasExpired: false };
     });
+    const waiting = afterPendingQueries(this.#context.txn, txn, layout, outcomes, options);
+    if (waiting !== undefined) await waiting;
     txn.limitCommit(layout, () => live.commitLimit(layout));
     return { layout, outcomes };
   }

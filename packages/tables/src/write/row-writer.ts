@@ -9,6 +9,7 @@ import type { Column } from '../definition/column.ts';
 import type { Index, IndexEntry } from '../definition/index-entry.ts';
 import type { Layout, Values } from '../definition/layout.ts';
 import { DuplicateRowError } from '../definition/table-errors.ts';
+import { afterPendingQueries } from './pending-queries.ts';
 import { findCandidates, readForWrite, uniqueKeyOf } from './unique-scan.ts';
 
 export interface RowChange {
@@ -90,6 +91,8 @@ export async function writeRows(
         findCandidates(txn, table, layout, index, rows, options),
       );
     }
+    const waiting = afterPendingQueries(table.context, txn, layout, outcomes, options);
+    if (waiting !== undefined) await waiting;
     await state.write();
     txn.limitCommit(layout, () => table.commitLimit(layout));
     return { layout, stored: rows, outcomes: evictions.length === 0 ? outcomes : outcomes.slice(evictions.length) };
