@@ -25,7 +25,7 @@ import type { Layout, Values } from '../definition/layout.ts';
 import { constantOne, TablePlan, typeOf } from '../read/plan.ts';
 import { readRepeatably } from '../read/repeatable.ts';
 import type { RowSource } from '../read/row-source.ts';
-import { readPartials } from '../read/table-read.ts';
+import { accessOf, readPartials } from '../read/table-read.ts';
 
 const { ExecType, ExprType } = tipb;
 
@@ -122,6 +122,8 @@ function sumFold(plan: TablePlan, column: Column, isAverage: boolean): Fold {
       const sum = parts.at(-1) ?? null;
       if (sum === null) return null;
       const count = isAverage ? Number(parts[0]) : 1;
+      if (isReal && !Number.isFinite(sum))
+        throw new InvalidArgumentError(`the sum of column ${column.name} is too large for the type real`);
       if (isReal) return (sum as number) / count;
       if (column.isInteger) {
         const whole = BigInt((sum as Decimal).toString());
@@ -158,7 +160,8 @@ export async function aggregate(
 ): Promise<object[]> {
   const { layout } = source;
   const plan = new TablePlan(layout);
-  plan.filter(source.withUnexpired(terms));
+  const access = accessOf(source, { terms, ordering: [], limit: Number.POSITIVE_INFINITY });
+  plan.filter(source.withUnexpired(access.terms));
   const folds = Object.values(aggregates).map((wanted) => foldOf(layout, plan, wanted));
   const columns = groups.map((name) => layout.column(name));
   const groupBy = columns.map((column) => plan.ref(column));
@@ -166,7 +169,7 @@ export async function aggregate(
   plan.add({ tp: ExecType.TypeAggregation, aggregation: { groupBy, aggFunc } });
   const types = [...folds.flatMap((fold) => fold.types), ...columns.map(({ type }) => type)];
   const found = await readRepeatably(source, (one) =>
-    mergeGroups(one, readPartials(one, terms, plan, types), types, folds, columns),
+    mergeGroups(one, readPartials(one, access, plan, types), types, folds, columns),
   );
   if (columns.length === 0 && found.size === 0) found.set('', '');
   const { work } = source;

@@ -20,7 +20,7 @@ import type { Index } from '../definition/index-entry.ts';
 import type { Layout, Values } from '../definition/layout.ts';
 import { orderedInt, rangeOfPrefix } from '../definition/table-keys.ts';
 
-/** `in` lists multiply the number of ranges. One list may have any length, and beyond this limit further lists are checked only on the rows. */
+/** `in` lists multiply the number of ranges. Beyond this limit, further columns are checked only on the rows. */
 export const RANGES_MAX = 1000;
 /** A merge reads up to `limit` rows from each range. With more ranges, a top-N sort in the stores is cheaper. */
 const MERGED_MAX = 32;
@@ -60,6 +60,8 @@ export interface Access {
   readonly path: Path;
   /** Ranges in key order that do not overlap. There is one list, except in a merge. */
   readonly groups: readonly (readonly StoreRange[])[];
+  /** The terms that the rows of the ranges must still be tested for. */
+  readonly terms: readonly Term[];
 }
 
 export interface AccessQuery {
@@ -90,7 +92,14 @@ export function chooseAccess(layout: Layout, indexes: readonly Index[], query: A
   const bounds = boundsOf(query.terms);
   const path =
     indexes === layout.publicIndexes ? cachedPath(layout, bounds, query) : choosePath(layout, indexes, bounds, query);
-  return { path, groups: groupsOf(layout, path, bounds, query) };
+  // An index entry can be outdated, so only the primary key proves that a row has a listed value.
+  const isImplied = (term: Term): boolean =>
+    term.kind === 'test' &&
+    term.values === bounds[term.column.place]?.equal &&
+    path.columns.slice(0, path.equalities).includes(term.column);
+  const terms =
+    path.index === undefined && path.equalities > 0 ? query.terms.filter((term) => !isImplied(term)) : query.terms;
+  return { path, groups: groupsOf(layout, path, bounds, query), terms };
 }
 
 function cachedPath(layout: Layout, bounds: AllBounds, query: AccessQuery): Path {
@@ -134,7 +143,10 @@ function pathOf(layout: Layout, index: Index | undefined, bounds: AllBounds, que
   let hasNull = false;
   for (const { place } of restrictable) {
     const equal = bounds[place]?.equal;
-    if (equal === undefined || (ranges > 1 && equal.length > 1 && equal.length * ranges > RANGES_MAX)) break;
+    if (equal === undefined) break;
+    // One list of the primary key may have any length, because its rows need no further check.
+    const isOnlyList = index === undefined && (ranges === 1 || equal.length === 1);
+    if (!isOnlyList && equal.length * ranges > RANGES_MAX) break;
     ranges *= equal.length;
     hasNull ||= equal === NULL_ONLY;
     equalities++;

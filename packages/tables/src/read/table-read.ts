@@ -53,8 +53,8 @@ export function openReader(source: RowSource, query: RowQuery): RowReader {
 }
 
 function readerOf(source: RowSource, query: RowQuery): RowReader {
-  const { path, groups } = accessOf(source, query);
-  const { terms, ordering, after, limit } = query;
+  const { path, groups, terms } = accessOf(source, query);
+  const { ordering, after, limit } = query;
   const filter = source.withUnexpired(after === undefined ? terms : [...terms, afterTerm(ordering, after)]);
   const readers = groups.map((ranges) =>
     path.index === undefined && !path.arePoints
@@ -256,15 +256,14 @@ async function* sortRows(
   yield* work.drain(rows);
 }
 
-/** Runs an aggregating plan over the rows that may satisfy `terms`, and yields the partial results in any order. */
+/** Runs an aggregating plan over the rows of an access path, and yields the partial results in any order. */
 export async function* readPartials(
   source: RowSource,
-  terms: readonly Term[],
+  { path, groups }: Access,
   plan: TablePlan,
   types: readonly FieldType[],
 ): AsyncGenerator<Values[], void> {
   const data = plan.encode(false, types.length);
-  const { path, groups } = accessOf(source, { terms, ordering: [], limit: Number.POSITIVE_INFINITY });
   const [ranges = []] = groups;
   if (path.index === undefined) {
     yield* runPlan(source, { data, ranges, reverse: false, isPaged: false, arePoints: false }, types);
