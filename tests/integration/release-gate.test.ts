@@ -17,7 +17,12 @@ const ADVICE = /only adjacent releases work together\. Upgrade one release at a 
 const releaseAt = (distance: number): string => `0.${Number(VERSION.split('.')[1]) + distance}.0`;
 
 /** Makes a call as the program `agent`, and returns whether it was refused for its release. */
-async function isRefused(address: string, agent: string, path: string, message: Uint8Array = new Uint8Array(0)): Promise<boolean> {
+async function isRefused(
+  address: string,
+  agent: string,
+  path: string,
+  message: Uint8Array = new Uint8Array(0),
+): Promise<boolean> {
   const session = connectHttp2(`http://${address}`);
   const call = session.request({
     ':method': 'POST',

@@ -31,7 +31,9 @@ for (const owner of ['old', 'new']) {
 
     const dead = await older.enqueue('dead', { dedupeKey: 'k' });
     await (await take(older)).fail(new Error('old failure'));
-    assert.partialDeepStrictEqual(await newer.dead(), [{ id: dead, value: 'dead', attempts: 1, error: 'Error: old failure' }]);
+    assert.partialDeepStrictEqual(await newer.dead(), [
+      { id: dead, value: 'dead', attempts: 1, error: 'Error: old failure' },
+    ]);
     assert.ok(await newer.revive(dead));
     await (await take(newer)).fail(new PermanentJobError('new failure'));
     assert.equal((await older.dead())[0]?.error, 'PermanentJobError: new failure');

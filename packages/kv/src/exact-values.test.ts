@@ -136,6 +136,11 @@ test('limits: what is within a limit works, and what exceeds it is an invalid ar
   assert.equal(await accepts(() => table.page({ cursor: JSON.parse('{"toString": 1}') })), false);
   assert.equal(await accepts(() => table.filter({ n: op.like(1 as never) } as never).all()), false);
   await table.insert(['x', 'y'].map((id) => ({ id, n: 5e15 })));
+  assert.equal(await accepts(() => table.orderBy('id', JSON.parse('{"toString": 1}'))), false);
+  assert.equal(await accepts(() => op.in(Array.from({ length: 100_001 }, (_, i) => i))), false);
+  const reals = await db.table({ name: 'reals', columns: { id: 'int', r: 'real' }, primaryKey: 'id' });
+  await reals.insert([1, 2].map((id) => ({ id, r: Number.MAX_VALUE })));
+  await assert.rejects(reals.sum('r'), { name: 'InvalidArgumentError', message: /too large for the type real/ });
   await assert.rejects(table.sum('n'), { name: 'InvalidArgumentError', message: /too large for the type int/ });
 });
 

@@ -23,14 +23,13 @@ export interface WalkedPlan {
 }
 
 export interface PageSizes {
-  /** The number of rows in the first response, and the maximum in later ones. 0 means a whole region. */
+  /** The number of rows in the first response, and the maximum in later ones. */
   readonly first: number;
   readonly most: number;
   /** A store ends a page sooner when it holds this much memory for it. */
   readonly bytes: number;
 }
 
-export const WHOLE_REGIONS: PageSizes = { first: 0, most: 0, bytes: 0 };
 /** Each page repeats the groups of earlier ones, so these pages are large. */
 const UNORDERED_PAGES: PageSizes = { first: 2 ** 30, most: 2 ** 30, bytes: 16 * 1024 * 1024 };
 /** The number of regions that are queried concurrently. */
@@ -63,8 +62,7 @@ export async function* walkPlan(
       const page = await next.page;
       const [left] = cutRanges([next.range], rest(route.keys, reverse, page));
       pagingSize = Math.min(pages.most, pagingSize * 2);
-      // A response without a size limit could be a whole region, so several must not be pending.
-      queue.advance(left, page.covered === undefined ? page.data.length : undefined, pages.bytes > 0 ? CONCURRENCY : 1);
+      queue.advance(left, page.covered === undefined ? page.data.length : undefined, CONCURRENCY);
       yield page.data;
     }
   } finally {

@@ -129,6 +129,10 @@ export const op: Operators = {
   between: (from, to) => new Comparison({ between: [from, to] }),
   in(values) {
     checkArgument('op.in', 'the values', values, VALUES);
+    if (values.length > FILTERS_MAX)
+      throw new InvalidArgumentError(
+        `op.in: the list has ${values.length} values, but the limit is ${FILTERS_MAX}; split the query`,
+      );
     return new Comparison({ in: values });
   },
   like: (pattern) => new Comparison({ like: pattern }),

@@ -105,7 +105,7 @@ export class Query<C extends Columns, R = Row<C>> {
   /** Sorts by a column, after any earlier sort columns. Nulls sort lowest. Without it, the order is unspecified. */
   orderBy(column: ColumnName<C>, direction: Direction = 'ascending'): Selection<C, R> {
     checkArity('orderBy', arguments, 2);
-    const name = String(direction).toLowerCase();
+    const name = typeof direction === 'string' ? direction.toLowerCase() : direction;
     checkChoice('the direction of orderBy', name, ['ascending', 'descending', 'asc', 'desc']);
     return new Selection({ ...this.#parts, order: [...this.#parts.order, [column, name.startsWith('desc')]] });
   }
