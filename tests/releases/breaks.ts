@@ -212,4 +212,29 @@ export const BREAKS: readonly Break[] = [
     upgrade: 'Await the write, and catch the error if the transaction should continue.',
     findings: [],
   },
+  {
+    change: '`connect`, `loadProfile` and `tessera copy` reject a profile with `app`, which they ignored.',
+    upgrade: 'Use `open({ profile })` and its `db.client`, or a profile without `app`.',
+    findings: [],
+  },
+  {
+    change: '`renameIndex` in a migration fails if the index does not exist.',
+    upgrade: 'Add the index with `addIndex` in an earlier step.',
+    findings: [],
+  },
+  {
+    change: '`db.close(5000)` and `consumer.stop(5000)` are rejected.',
+    upgrade: 'Pass `{ timeoutMs: 5000 }`.',
+    findings: [],
+  },
+  {
+    change: 'A store does not start with an invalid value, or with `security.cert-allowed-san` but no TLS.',
+    upgrade: 'Run it with `--config-check`, and correct or remove the key.',
+    findings: [],
+  },
+  {
+    change: 'An import recognizes UTF-16 only by its byte order mark.',
+    upgrade: 'For a file without one, pass `--encoding utf-16le` or `utf-16be`.',
+    findings: [],
+  },
 ];

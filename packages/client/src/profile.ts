@@ -26,7 +26,7 @@ export interface Profile {
   readonly tokenFile?: string;
   readonly apiVersion?: 1 | 2;
   readonly keyspace?: string;
-  /** The option `app` of `open`. The lower-level client has no namespaces. */
+  /** The option `app` of `open`. `connect` rejects it, because its client reaches the keys of all apps. */
   readonly app?: string;
 }
 
@@ -104,20 +104,32 @@ export async function readProfile(path: string): Promise<Profile> {
 /**
  * Reads a connection profile and the files that it names, and returns the options for {@link connect}. Certificates
  * are read again for each new connection and the token for each new call, so replacing them needs no restart. Rejects with
- * {@link InvalidArgumentError} if a file is missing or invalid.
+ * {@link InvalidArgumentError} if a file is missing or invalid, or if the profile has an `app`, which only `open` can apply.
  */
 export async function loadProfile(path: string): Promise<ProfileOptions> {
-  const profile = await readProfile(path);
+  return optionsOf(await readProfile(path), path, false);
+}
+
+function optionsOf(profile: Profile, path: string, appliesApp: boolean): ProfileOptions {
+  if (profile.app !== undefined && !appliesApp) {
+    throw new InvalidArgumentError(
+      `the profile ${path} is only for the app "${profile.app}", but this connection would reach the data of all apps; ` +
+        'pass the profile to open(), or use a profile without an app',
+    );
+  }
   const { pd, caPath, certPath, tokenFile, apiVersion, keyspace } = profile;
   const token = tokenFile === undefined ? undefined : followToken(tokenFile, path);
   const tls = (caPath ?? certPath) === undefined ? undefined : followFiles(profile);
   return { pdEndpoints: pd, ...given({ tls, token, apiVersion, keyspace }) };
 }
 
-/** Fills in the options that the caller did not set. The variable applies only if the caller names no cluster. */
+/**
+ * Fills in the options that the caller did not set. The variable applies only if the caller names no cluster. With
+ * `appliesApp`, the caller takes care of the profile's `app`.
+ */
 export async function applyProfile<
   O extends Pick<ProfileOptions, 'apiVersion' | 'keyspace'> & { readonly profile?: string },
->({ profile, ...options }: O): Promise<O & ProfileOptions> {
+>({ profile, ...options }: O, appliesApp = false): Promise<O & ProfileOptions> {
   const path = profile ?? defaultProfilePath();
   if (path === undefined) {
     throw new InvalidArgumentError(
@@ -127,7 +139,7 @@ export async function applyProfile<
   }
   if (NAME(path) !== undefined) throw new InvalidArgumentError('connect: profile must be the path of a file');
   checkScope('connect', options, 'keyspace');
-  const { keyspace, ...loaded } = await loadProfile(path);
+  const { keyspace, ...loaded } = optionsOf(await readProfile(path), path, appliesApp);
   // A keyspace implies API V2, as it does within a profile.
   const implied = options.keyspace === undefined ? {} : { apiVersion: 2 as const };
   const inherited = options.apiVersion === 1 ? {} : given({ keyspace });

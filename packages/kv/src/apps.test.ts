@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import process from 'node:process';
 import { type TestContext, test } from 'node:test';
 import { concatBytes, fromUtf8, utf8 } from '@tessera/base';
+import { connect, loadProfile } from '@tessera/client';
 import { tablePrefix } from '@tessera/codec';
 import { commitPrimaryOnly } from '../../../tests/support/manual-transaction.ts';
 import { scopeOf } from './database.ts';
@@ -61,6 +62,8 @@ clusterTest('app: an option, a URL and a profile select the same separate data',
   await using overridden = await open({ env, profile, app: 'blog' });
   for (const db of [byUrl, byProfile]) assert.deepEqual(await stateOf(db), ['paid', 1, []]);
   assert.deepEqual(await stateOf(overridden), ['free', 0, []]);
+  for (const call of [() => connect({ env, profile }), () => loadProfile(profile)])
+    await assert.rejects(call, /is only for the app "shop"/);
   assert.deepEqual(await namesOf(shop), ['tessera_migrations', 'users']);
   assert.deepEqual(warnings, []);
 

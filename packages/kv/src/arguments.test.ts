@@ -224,6 +224,7 @@ scenario('arguments: methods still work as callbacks', async (db) => {
   new Set(['a']).forEach(bound(db, 'delete'));
   assert.deepEqual(await Promise.all(['a', 'b'].map(bound(db, 'delete'))), [false, true]);
   assert.deepEqual(await Promise.all([1, 2].map(bound(table, 'get'))), await table.all());
+  await assert.rejects(async () => bound(db, 'close')(5000), /pass \{ timeoutMs: 5000 \}/);
   await bound(db, 'close')('SIGTERM', 15);
 });
 

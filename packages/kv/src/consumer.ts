@@ -9,9 +9,8 @@
  */
 
 import { AsyncResource } from 'node:async_hooks';
-import { AbortedError, WriteConflictError } from '@tessera/client';
+import { AbortedError, InvalidArgumentError, WriteConflictError } from '@tessera/client';
 import { outsideCallbacks } from '@tessera/client/extension';
-import { warnOnce } from '@tessera/client-core/option-check';
 import { type Clock, endsWithin, setTick } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
 import type { JobStore } from '@tessera/kv-format';
@@ -53,7 +52,8 @@ export async function withinStopTimeout(clock: Clock, timeoutMs: number, shutdow
 /** A shutdown method is often the listener of a signal or a test hook, so it ignores arguments that are not options. */
 export function stopTimeoutOf(method: string, options: StopOptions | undefined): number {
   // An exit code is below 256.
-  if (typeof options === 'number' && options > 255) warnOnce(`${method}: the number is ignored; pass { timeoutMs }`);
+  if (typeof options === 'number' && options > 255)
+    throw new InvalidArgumentError(`${method}: pass { timeoutMs: ${options} } instead of the number`);
   if (options?.constructor?.name !== 'Object') return STOP_TIMEOUT_MS;
   STOP.check(method, options);
   return options.timeoutMs ?? STOP_TIMEOUT_MS;

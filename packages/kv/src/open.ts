@@ -5,7 +5,7 @@ import { describeError } from '@tessera/base';
 import { type Client, type ConnectOptions, connect, InvalidArgumentError } from '@tessera/client';
 import { chooseKeys } from '@tessera/client/api-version';
 import { cursorStampOf, internalClientOf, keyLayoutOf, portsOf, sharedServicesOf } from '@tessera/client/extension';
-import { defaultProfilePath, readProfile } from '@tessera/client/profile';
+import { applyProfile, defaultProfilePath, readProfile } from '@tessera/client/profile';
 import type { ConsoleOptions } from '@tessera/embedded';
 import { type Env, InlineHelpers, withScheduler } from '@tessera/env';
 import { beforeExit, createApplicationEnv, holdProcess } from '@tessera/env/application';
@@ -240,7 +240,8 @@ async function openCluster(
 ): Promise<{ client: Client; hasEntries: boolean }> {
   const { profile, tls, token, signal } = options;
   const pdEndpoints = target.endpoints;
-  const connection = { env, ...commonOptions(target, options), ...given({ pdEndpoints, profile, tls, token }) };
+  const named = { env, ...commonOptions(target, options), ...given({ pdEndpoints, profile, tls, token }) };
+  const connection = profile === undefined && pdEndpoints !== undefined ? named : await applyProfile(named, true);
   const client = await connect(connection);
   if (keyLayoutOf(client).apiVersion === 2 || options.staysWithV1 === true) return { client, hasEntries: true };
   const choice = await chooseKeys(client, namespacePrefix(namespace), given({ signal })).catch(async (error) => {

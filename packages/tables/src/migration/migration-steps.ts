@@ -12,7 +12,6 @@ import {
   NAME,
   oneOf,
   rule,
-  warnOnce,
 } from '@tessera/client-core/option-check';
 import { LOG_TABLE } from '../catalog/catalog.ts';
 import { dropColumn, dropTtl, makeNullable, renameColumn, renameIndex, setTtl } from '../definition/alter-table.ts';
@@ -228,10 +227,9 @@ function indexSteps<Tx>(add: Add<Tx>): Pick<Migrator<Tx>, 'addIndex' | 'renameIn
         if (findNamed(stored.indexes, from) !== undefined) return renameIndex(stored, from, to);
         const names = stored.indexes.filter(({ isDropped }) => isDropped !== true).map(({ name }) => name);
         const hint = nameHint(from, names, 'indexes');
-        warnOnce(
+        throw new InvalidArgumentError(
           `renameIndex: table ${table} has no index "${from}"; add it with addIndex() in an earlier step; ${hint}`,
         );
-        return stored;
       };
       const define = alter<Tx>(change, { displaces: (index) => index.name === to && from !== to });
       return add('renameIndex', arguments, { table, from, to }, 0, define);

@@ -118,17 +118,19 @@ ownerTest('a renamed table keeps what its steps have removed', async (client, de
   await assert.rejects(client.table({ ...BASE, name: 'missing' }), /a migration has dropped it/);
 });
 
-ownerTest('renameIndex replaces only the index of a definition', async (client, deploy, warnings) => {
+ownerTest('renameIndex replaces only the index of a definition', async (client, deploy) => {
   await deploy((m) => m.createTable({ ...BASE, uniqueIndexes: { a: ['name'] } }));
   await (await client.table({ ...BASE, indexes: { b: ['at'], c: ['at', 'name'] } })).indexBuild?.done;
   await deploy(async (m) => {
     await m.renameIndex('t', 'c', 'c');
     await m.renameIndex('t', 'a', 'b');
-    await m.renameIndex('t', 'none', 'd');
   });
   const { indexes, uniqueIndexes } = await definitionOf(client);
   assert.deepEqual([indexes, uniqueIndexes], [{ c: ['at', 'name'] }, { b: ['name'] }]);
-  assert.match(warnings.join(), /has no index "none"/);
+  await assert.rejects(
+    deploy((m) => m.renameIndex('t', 'none', 'd')),
+    /has no index "none"/,
+  );
   await assert.rejects(
     (await client.table(BASE)).insert([1, 2].map((id) => ({ id, name: 'same' }))),
     DuplicateRowError,
