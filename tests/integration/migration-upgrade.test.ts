@@ -1,18 +1,25 @@
-/** Earlier releases leave migrations applied, interrupted or failed in a directory, and this release continues them. */
+/**
+ * This release continues the migrations that earlier releases have left applied, interrupted or failed. In each frozen directory
+ * of the archive, a release has created `ITEMS`, inserted a row for each of `IDS`, and run the second migration without step ids.
+ */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { zstdDecompressSync } from 'node:zlib';
 import { type Database, type KvMigration, type KvMigrator, open, type StepOptions } from '@tessera/kv';
 import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
 
 const ROOT = mkdtempSync(join(tmpdir(), 'tessera-migration-upgrade-'));
 after(() => rmSync(ROOT, { recursive: true, force: true }));
 const OLD = ['0.5.0', '0.6.0', '0.7.0', '0.10.0'] as const;
-const skip = !OLD.every((release) => hasRelease(RELEASES[release])) && 'the checkout has no history';
-if (!skip) for (const release of OLD) unpackRelease(RELEASES[release], join(ROOT, release));
+const archive = readFileSync(join(import.meta.dirname, '../releases/samples/migrations.tar.zst'));
+execFileSync('tar', ['x', '-C', ROOT], { input: zstdDecompressSync(archive) });
+const skip = !hasRelease(RELEASES['0.10.0']) && 'the checkout has no history';
+if (!skip) unpackRelease(RELEASES['0.10.0'], join(ROOT, 'release'));
 
 const ITEMS = {
   name: 'items',
@@ -27,21 +34,18 @@ const listOf = (up: KvMigration['up']): KvMigration[] => [
 ];
 let directories = 0;
 
-async function openOld(directory: string, release = '0.5.0', options = {}): Promise<Database> {
-  const old = await import(pathToFileURL(join(ROOT, release, 'packages/kv/src/index.ts')).href);
+async function openOld(directory: string, options: object): Promise<Database> {
+  const old = await import(pathToFileURL(join(ROOT, 'release/packages/kv/src/index.ts')).href);
   return await old.open(directory, options);
 }
 
-/** Fills a directory with an old release, which runs `up` as far as it gets. Returns it opened with this release. */
-async function leftBy(up: KvMigration['up'], state: string, signal?: AbortSignal, release?: string): Promise<Database> {
+/** Opens a copy of a frozen directory, and checks the state of the migration `name`. */
+async function openSample(sample: string, state: string, name = 'change'): Promise<Database> {
   const directory = join(ROOT, `data-${++directories}`);
-  const old = await openOld(directory, release);
-  await old.migrate(listOf(up).slice(0, 1));
-  await (await old.table(ITEMS)).insert(IDS.map((id) => ({ id, price: id, tags: `[${id}]`, at: new Date(0) })));
-  await old.migrate(listOf(up), { signal }).catch(() => {});
-  assert.equal((await old.migrations())[1]?.state, state);
-  await old.close();
-  return await open(directory);
+  cpSync(join(ROOT, sample), directory, { recursive: true });
+  const db = await open(directory);
+  assert.equal((await db.migrations()).find((one) => one.name === name)?.state, state);
+  return db;
 }
 
 async function valuesOf(db: Database, column: string): Promise<unknown[]> {
@@ -66,10 +70,10 @@ async function migrateWithAdvice(db: Database, list: KvMigration[], ids: string[
   }
 }
 
-test('migration upgrade: a definition does not undo what 0.5.0 has applied', { skip }, async (t) => {
+test('migration upgrade: a definition does not undo what 0.5.0 has applied', async (t) => {
   t.mock.method(process, 'emitWarning', () => {});
   const up: KvMigration['up'] = (m) => Promise.all([m.dropIndex('items', 'byPrice'), m.dropTtl('items')]);
-  await using db = await leftBy(up, 'applied');
+  await using db = await openSample('0.5.0-applied', 'applied');
   assert.deepEqual(await db.migrate(listOf(up)), []);
   const items = await db.table({ ...ITEMS, ttl: { column: 'at' } });
   assert.deepEqual([(await items.describe()).indexes, await items.count()], [[], IDS.length]);
@@ -79,12 +83,7 @@ for (const [release, stopAt] of OLD.flatMap((one) => [
   [one, 'price'],
   [one, 'tags'],
 ])) {
-  test(`migration upgrade: a migration that ${release} left in its step on ${stopAt} continues`, { skip }, async () => {
-    const stop = new AbortController();
-    const passing = <T>(column: string, id: number, value: T): T => {
-      if (column === stopAt && id === 1200) stop.abort();
-      return value;
-    };
+  test(`migration upgrade: a migration that ${release} left in its step on ${stopAt} continues`, async () => {
     const ids: string[] = [];
     const up: KvMigration['up'] = async (m) => {
       let steps = 0;
@@ -93,11 +92,12 @@ for (const [release, stopAt] of OLD.flatMap((one) => [
       if (release !== '0.5.0')
         await m.addIndex('items', 'byAt', ['at']).then(() => m.updateEntries(["it's", 1], () => {}, next()));
       await m.transaction((tx) => tx.increment('runs'), next());
-      await m.updateRows('items', ({ id, price }) => passing('price', id, { price: price * 100 }), next());
-      await m.changeColumn('items', 'tags', 'json', (tags, { id }) => passing('tags', id, JSON.parse(tags)));
+      await m.updateRows('items', ({ price }) => ({ price: price * 100 }), next());
+      await m.changeColumn('items', 'tags', 'json', (tags) => JSON.parse(tags));
       await m.updateRows('items', ({ price }) => ({ price: price + 1 }), next());
     };
-    await using db = await leftBy(up, 'unfinished', stop.signal, release);
+    // The run was aborted at the row 1200.
+    await using db = await openSample(`${release}-stopped-${stopAt}`, 'unfinished');
     assert.deepEqual(await migrateWithAdvice(db, listOf(up), ids), ['change']);
     assert.deepEqual(
       [await db.get('runs'), await valuesOf(db, 'price'), await valuesOf(db, 'tags')],
@@ -106,8 +106,9 @@ for (const [release, stopAt] of OLD.flatMap((one) => [
   });
 }
 
-test('migration upgrade: a step that failed continues after its correction', { skip }, async () => {
-  await using db = await leftBy((m) => toCents(m, 1200), 'failed');
+// In `0.5.0-failed`, `toCents` has failed at the row 1200.
+test('migration upgrade: a step that failed continues after its correction', async () => {
+  await using db = await openSample('0.5.0-failed', 'failed');
   await db.migrate(listOf((m) => m.updateRows('items', ({ price }) => ({ price: price * 100 }), { id: '#step1' })));
   assert.deepEqual(
     await valuesOf(db, 'price'),
@@ -115,8 +116,8 @@ test('migration upgrade: a step that failed continues after its correction', { s
   );
 });
 
-test('migration upgrade: a step in front of one that failed does not make it run twice', { skip }, async () => {
-  await using db = await leftBy((m) => toCents(m, 1200), 'failed');
+test('migration upgrade: a step in front of one that failed does not make it run twice', async () => {
+  await using db = await openSample('0.5.0-failed', 'failed');
   const before = await valuesOf(db, 'price');
   const inline: KvMigration['up'] = async (m) => {
     await m.updateRows('items', () => ({ tags: '' }), { id: 'tags' });
@@ -129,21 +130,19 @@ test('migration upgrade: a step in front of one that failed does not make it run
   assert.deepEqual(await valuesOf(db, 'price'), before);
 });
 
-test('migration upgrade: an interrupted loop is refused, and can be abandoned', { skip }, async () => {
-  const loop =
-    (count: number): KvMigration['up'] =>
-    async (m) => {
-      for (let i = 0; i < 5; i++)
-        await m.transaction((tx) => (i < count ? tx.increment('runs') : assert.fail()), idOf(undefined));
-    };
-  await using db = await leftBy(loop(3), 'failed');
-  await assert.rejects(db.migrate(listOf(loop(5))), /m\.abandon\('#step1-3'\)/);
+test('migration upgrade: an interrupted loop is refused, and can be abandoned', async () => {
+  const loop: KvMigration['up'] = async (m) => {
+    for (let i = 0; i < 5; i++) await m.transaction((tx) => tx.increment('runs'), idOf(undefined));
+  };
+  // The fourth transaction has failed.
+  await using db = await openSample('0.5.0-loop', 'failed');
+  await assert.rejects(db.migrate(listOf(loop)), /m\.abandon\('#step1-3'\)/);
   await db.migrate(listOf((m) => m.abandon('#step1-3')));
   assert.equal(await db.get('runs'), 3);
 });
 
 for (const release of OLD.slice(1)) {
-  test(`migration upgrade: a loop that ${release} began without ids skips no item`, { skip }, async (t) => {
+  test(`migration upgrade: a loop that ${release} began without ids skips no item`, async (t) => {
     t.mock.method(process, 'emitWarning', () => {});
     const loop = (users: readonly string[], hasIds: boolean) => async (m: KvMigrator) => {
       for (const user of users) {
@@ -151,7 +150,8 @@ for (const release of OLD.slice(1)) {
         assert.notEqual(user, 'ada', 'an outage');
       }
     };
-    await using db = await leftBy(loop(['ada', 'bob'], false), 'failed', undefined, release);
+    // The loop over Ada and Bob has failed after Ada's transaction.
+    await using db = await openSample(`${release}-loop`, 'failed');
     const advised = new Set<string | undefined>();
     for (const hasIds of [false, true]) {
       const failure = await db.migrate(listOf(loop(['bob'], hasIds))).catch(String);
@@ -163,28 +163,21 @@ for (const release of OLD.slice(1)) {
   });
 }
 
-test('migration upgrade: a late migration is checked against what 0.6.0 has applied', { skip }, async (t) => {
+test('migration upgrade: a late migration is checked against what 0.6.0 has applied', async (t) => {
   t.mock.method(process, 'emitWarning', () => {});
-  await using db = await leftBy((m) => toCents(m), 'applied', undefined, '0.6.0');
+  await using db = await openSample('0.6.0-applied', 'applied');
   const merged = (up: KvMigration['up']) => listOf(toCents).toSpliced(1, 0, { name: 'late', up });
   await assert.rejects(db.migrate(merged((m) => toCents(m, 0, 'cents'))), /both may touch table items/);
   assert.deepEqual(await db.migrate(merged((m) => m.transaction((tx) => tx.set('k', 1), { id: 'k' }))), ['late']);
 });
 
-test('migration upgrade: a late migration that 0.6.0 has begun continues', { skip }, async (t) => {
+test('migration upgrade: a late migration that 0.6.0 has begun continues', async (t) => {
   t.mock.method(process, 'emitWarning', () => {});
-  const directory = join(ROOT, 'late');
-  let failsAt = 1200;
   const ids: string[] = [];
   const list = listOf((m) => m.updateRows('items', ({ price }) => ({ price: price + 1e6 }), idOf(undefined)));
-  const merged = list.toSpliced(1, 0, { name: 'late', up: (m) => toCents(m, failsAt, ids[0]) });
-  const old = await openOld(directory, '0.6.0');
-  await old.migrate(list);
-  await (await old.table(ITEMS)).insert(IDS.map((id) => ({ id, price: id, tags: '', at: new Date(0) })));
-  await assert.rejects(old.migrate(merged), /stopped after 128 rows/);
-  await old.close();
-  failsAt = 0;
-  await using db = await open(directory);
+  const merged = list.toSpliced(1, 0, { name: 'late', up: (m) => toCents(m, 0, ids[0]) });
+  // `list` was applied to the empty table, and `late` has failed at the row 1200.
+  await using db = await openSample('0.6.0-late', 'failed', 'late');
   assert.deepEqual(await migrateWithAdvice(db, merged, ids), ['late']);
   assert.deepEqual(
     await valuesOf(db, 'price'),
@@ -199,7 +192,7 @@ test('migration upgrade: `app` continues the namespaces of 0.10.0, which reads i
   const later = { ...ITEMS, name: 'later' };
   const migrations = listOf((m) => m.createTable(later));
   {
-    await using old = await openOld(directory, '0.10.0', names);
+    await using old = await openOld(directory, names);
     await old.migrate(migrations.slice(0, 1));
     await (await old.table(ITEMS)).insert(row);
     await old.set('entry', 1);
@@ -210,7 +203,7 @@ test('migration upgrade: `app` continues the namespaces of 0.10.0, which reads i
     assert.deepEqual([await db.get('entry'), await (await db.table(ITEMS)).all()], [1, [row]]);
     await (await db.table(later)).insert(row);
   }
-  await using old = await openOld(directory, '0.10.0', names);
+  await using old = await openOld(directory, names);
   assert.deepEqual(await old.migrate(migrations), []);
   assert.deepEqual(await (await old.table(later)).all(), [row]);
 });
@@ -227,7 +220,7 @@ test('migration upgrade: an app adopts the tables and the unfinished migration o
   };
   const migrate = (db: Database): Promise<string[]> => db.migrate([{ name: 'all', up: (m) => up(m, db) }]);
   {
-    await using old = await openOld(directory, '0.10.0', { namespace: 'shop' });
+    await using old = await openOld(directory, { namespace: 'shop' });
     await assert.rejects(migrate(old), /has stopped after/);
   }
   failsAt = 0;

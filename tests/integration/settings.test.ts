@@ -11,7 +11,7 @@ import { parsePdConfig } from '@tessera/pd';
 import { parseStoreConfig } from '@tessera/store';
 import { TestAuthority } from '../support/certificates.ts';
 import { eventually } from '../support/eventually.ts';
-import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
+import { hasRelease, PREVIOUS_RELEASE, RELEASES, unpackRelease } from '../support/release.ts';
 import { killAll, Program, run } from './program.ts';
 
 const DAY_MS = 86_400_000;
@@ -123,27 +123,19 @@ test('settings: an online change in a playground survives its restart, unless th
   await second.program.stop('SIGTERM');
 });
 
-const skip = !hasRelease(RELEASES['0.3.0']) && 'the git history does not contain release 0.3.0';
+const skip = !hasRelease(RELEASES[PREVIOUS_RELEASE]) && 'the checkout has no history';
 
-test('settings: every key and value that release 0.3.0 accepted is still accepted', { skip }, async () => {
-  unpackRelease(RELEASES['0.3.0'], path('release'));
-  const source = (file: string): string => path(`release/packages/${file}`);
-  const [oldStore, oldPd] = [
-    await import(source('store/src/config/config.ts')),
-    await import(source('pd/src/config/config.ts')),
-  ];
-  const { knownTikvKeys } = await import(source('store/src/config/key-names.ts'));
-  const storeKeys = [...oldStore.CONFIG.keys, ...knownTikvKeys()].map((key: string) =>
+test('settings: every key and value that the previous release applied or ignored is still accepted', {
+  skip,
+}, async () => {
+  unpackRelease(RELEASES[PREVIOUS_RELEASE], path('release'));
+  const load = (file: string) => import(path(`release/packages/${file}`));
+  const [oldStore, oldPd] = [await load('store/src/config/config.ts'), await load('pd/src/config/config.ts')];
+  const { ignoredKeysOf } = await load('base/src/config/unapplied.ts');
+  const storeKeys = [...oldStore.CONFIG.keys, ...ignoredKeysOf('store').keys()].map((key: string) =>
     key.replace('*cf', 'lockcf').replace('*.titan', 'raftdb.titan'),
   );
-  const [, listed = ''] = readFileSync(source('pd/src/config/known-pd-keys.ts'), 'utf8').split(/= `|`\n/);
-  const pdKeys = [
-    ...oldPd.CONFIG.keys,
-    ...listed
-      .trim()
-      .split(/\s+/)
-      .flatMap((key) => [key, `${key}.nested`]),
-  ];
+  const pdKeys = [...oldPd.CONFIG.keys, ...ignoredKeysOf('pd').keys()];
   const values = [
     '0',
     '-1',
@@ -164,8 +156,11 @@ test('settings: every key and value that release 0.3.0 accepted is still accepte
   ];
   const accepts = (parse: (toml: string) => unknown, toml: string): boolean => {
     try {
-      parse(toml);
-      return true;
+      // The previous release reported some invalid settings, and started without them.
+      const { unkeptPromises = [], ignoredKeys = [] } = parse(toml) as Partial<ReturnType<typeof parseStoreConfig>>;
+      return !unkeptPromises.some(
+        ({ key, reason }) => ignoredKeys.includes(key) && /^(The value|TLS is off)/.test(reason),
+      );
     } catch {
       return false;
     }

@@ -10,7 +10,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Prng } from '@tessera/base';
@@ -95,9 +95,6 @@ process.once('exit', () => rmSync(top, { recursive: true, force: true }));
 const released = join(top, release);
 extractRelease(RELEASES[release], released);
 if (hasApplications) {
-  // The release is built with this checkout's libraries, whose types may have changed.
-  const config = join(released, 'tools/package/tsconfig.json');
-  writeFileSync(config, readFileSync(config, 'utf8').replace('"compilerOptions": {', '$& "noCheck": true,'));
   for (const cwd of [released, ROOT]) execFileSync(process.execPath, ['tools/package/build.ts'], { cwd });
 }
 using older = new ProgramRunner(released);

@@ -1,6 +1,6 @@
 /**
  * `node tests/releases/freeze-sample.ts RELEASE` lets a release write its sample (`sample-contents.ts`). Run it once, when the
- * release is added to `RELEASES`, because the release runs on this checkout's libraries.
+ * release is added to `RELEASES`.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { silentLogger } from '@tessera/base';
 import type { Client } from '@tessera/client';
@@ -16,7 +15,7 @@ import { createNodeEnv } from '@tessera/env/node';
 import { nodeOwnership } from '@tessera/env/ownership';
 import { open } from '@tessera/kv';
 import { ROOT } from '../../tools/house.ts';
-import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
+import { hasRelease, PREVIOUS_RELEASE, RELEASES, unpackRelease } from '../support/release.ts';
 
 const TOP = fs.mkdtempSync(join(tmpdir(), 'tessera-sharing-'));
 after(() => fs.rmSync(TOP, { recursive: true }));
@@ -100,22 +99,21 @@ test('open: it creates no database among backups or the data of servers', async 
   }
 });
 
-test('lock: release 0.3.0 and this version exclude each other', {
-  skip: !hasRelease(RELEASES['0.3.0']) && 'the git history lacks this release',
+test('lock: the previous release and this one exclude each other', {
+  skip: !hasRelease(RELEASES[PREVIOUS_RELEASE]) && 'the git history lacks this release',
 }, async () => {
   const [directory, release] = [newDirectory(), newDirectory()];
-  unpackRelease(RELEASES['0.3.0'], release);
+  unpackRelease(RELEASES[PREVIOUS_RELEASE], release);
   await using db = await open(directory);
   await db.increment('opens');
   readLocks(directory);
-  await sleep(200);
-  const script = `${TRY('{}')} await new Promise((go) => process.stdin.once('data', go)); ${HOLD}`;
+  const script = `${TRY('{ exclusive: true }')} await new Promise((go) => process.stdin.once('data', go)); ${HOLD}`;
   await using old = start(commandOf(directory, script), release);
   assert.equal(await old.line(), 'Embedded:Locked');
   await db.close();
   old.child.stdin?.write('go');
   assert.equal(await old.line(), '2');
-  await assert.rejects(open(directory), { code: 'Embedded:Locked', message: /release before 0\.4\.0/ });
+  await assert.rejects(open(directory, { exclusive: true }), { code: 'Embedded:Locked' });
 });
 
 test('owner: a paused one is named in errors, and is replaced only when it dies', async () => {

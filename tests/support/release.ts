@@ -10,7 +10,7 @@ import {
   renameSync,
   symlinkSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { ROOT } from '../../tools/house.ts';
 import { SHORT_RUN_FLAGS } from './process.ts';
 
@@ -41,7 +41,7 @@ export function hasRelease(commit: string): boolean {
   }
 }
 
-/** Unpacks the release into `directory`, using this checkout's installed libraries. Returns its entry point. */
+/** Unpacks the release into `directory`, with the libraries of its own lock file. Returns its entry point. */
 export function unpackRelease(commit: string, directory: string): string {
   const shared = process.env['TESSERA_RELEASES'];
   if (shared === undefined) extractRelease(commit, directory, SOURCES);
@@ -72,7 +72,7 @@ function sharedCopy(commit: string, parent: string): string {
 /** Like {@link extractFiles}, and makes the copy runnable. */
 export function extractRelease(commit: string, directory: string, paths: readonly string[] = []): void {
   extractFiles(commit, directory, paths);
-  linkLibraries(directory);
+  linkLibraries(installedLibraries(commit), directory);
 }
 
 /** Copies `paths` of the release, or all of its files, into `directory`. */
@@ -85,14 +85,33 @@ export function extractFiles(commit: string, directory: string, paths: readonly 
   execFileSync('tar', ['x', '-C', directory], { input: archive });
 }
 
-/** Lets a copy of the repository import its own packages, and this checkout's installed libraries. */
-function linkLibraries(directory: string): void {
-  const [from, to] = [join(ROOT, 'node_modules'), join(directory, 'node_modules')];
+/** Returns a directory in which the lock file of the release is installed. It is kept until the next `npm ci`. */
+function installedLibraries(commit: string): string {
+  const hash = execFileSync('git', ['rev-parse', `${commit}:package-lock.json`], { cwd: ROOT, encoding: 'utf8' });
+  const cache = join(ROOT, 'node_modules/.cache/releases');
+  const link = join(cache, hash.trim());
+  if (existsSync(link)) return link;
+  mkdirSync(cache, { recursive: true });
+  const copy = mkdtempSync(`${link}-`);
+  extractFiles(commit, copy, ['package.json', 'package-lock.json', ':(glob)packages/*/package.json']);
+  execFileSync('npm', ['ci', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'], { cwd: copy });
+  // Another process may be installing the same release.
+  symlinkSync(basename(copy), `${copy}.link`);
+  renameSync(`${copy}.link`, link);
+  return link;
+}
+
+/** Lets a copy of the repository import its own packages, and the libraries in `installed`. */
+function linkLibraries(installed: string, directory: string): void {
+  const [from, to] = [join(installed, 'node_modules'), join(directory, 'node_modules')];
   mkdirSync(join(to, '@tessera'), { recursive: true });
   for (const name of readdirSync(from)) if (name !== '@tessera') symlinkSync(join(from, name), join(to, name));
   for (const name of readdirSync(join(directory, 'packages'))) {
     symlinkSync(join(directory, 'packages', name), join(to, '@tessera', name));
-    const own = join(ROOT, 'packages', name, 'node_modules');
+    const own = join(installed, 'packages', name, 'node_modules');
     if (existsSync(own)) cpSync(own, join(directory, 'packages', name, 'node_modules'), { recursive: true });
   }
 }
+
+// CI runs this file first, so that no test spends its time limit on the installation.
+if (import.meta.main && hasRelease(RELEASES[PREVIOUS_RELEASE])) installedLibraries(RELEASES[PREVIOUS_RELEASE]);

@@ -1,6 +1,6 @@
 /**
- * Compares the responses to drawn plans with those of release 0.5.0, whose functions are a separate implementation on
- * bigints, strings and immutable objects. `PLANS=1000000` runs more plans, from `FIRST_SEED` on.
+ * Compares the responses to drawn plans with those of the previous release. `PLANS=1000000` runs more plans, from
+ * `FIRST_SEED` on.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -11,12 +11,11 @@ import { pathToFileURL } from 'node:url';
 import * as current from '@tessera/coprocessor';
 import { type EdgeCase, edgeCase, supportedSignatures } from '@tessera/coprocessor/testing';
 import * as tipb from '@tessera/proto/tipb';
-import { hasRelease, RELEASES, unpackRelease } from '../../support/release.ts';
+import { hasRelease, PREVIOUS_RELEASE, RELEASES, unpackRelease } from '../../support/release.ts';
 
 const PLANS = Number(process.env['PLANS'] ?? 6000);
 const FIRST_SEED = Number(process.env['FIRST_SEED'] ?? 0);
-const NEGATIVE_ZERO = Buffer.from('-0').toString('hex');
-const skip = !hasRelease(RELEASES['0.5.0']) && 'the checkout has no history';
+const skip = !hasRelease(RELEASES[PREVIOUS_RELEASE]) && 'the checkout has no history';
 
 type Response = { readonly [field: string]: unknown } & { readonly failure?: string };
 
@@ -47,7 +46,7 @@ test('coprocessor: results, warnings and errors of every function are those of t
 }, async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'tessera-release-'));
   t.after(() => rmSync(directory, { recursive: true, force: true }));
-  unpackRelease(RELEASES['0.5.0'], directory);
+  unpackRelease(RELEASES[PREVIOUS_RELEASE], directory);
   const previous: typeof current = await import(
     pathToFileURL(join(directory, 'packages/coprocessor/src/index.ts')).href
   );
@@ -55,18 +54,11 @@ test('coprocessor: results, warnings and errors of every function are those of t
   const different: string[] = [];
   for (let seed = FIRST_SEED; seed < FIRST_SEED + PLANS && different.length < 20; seed++) {
     const drawn = edgeCase(seed);
-    // That release put equal values into different groups if their scales or precisions differed.
-    if (drawn.hashedKinds.some((kind) => kind === 'Decimal' || kind === 'DateTime')) continue;
-    // It also compared a tiny JSON number with zero exactly.
-    if (drawn.functions.includes('UnaryNotJSON')) continue;
     const [ours, theirs] = [current, previous].map((side) =>
       JSON.stringify(respond(side, drawn), (_, value) => (typeof value === 'bigint' ? String(value) : value)),
     ) as [string, string];
     assert.doesNotMatch(ours, /"failure":"(?!Query|Evaluation|Limit)/, `seed ${seed}: ${drawn.functions}`);
-    // That release had an internal error in ROUND of an integer to a huge negative number of digits.
-    // It also dropped the sign of a float that is -0.
-    const hasSignedZero = drawn.functions.includes('CastRealAsString') && ours.includes(NEGATIVE_ZERO);
-    if (ours !== theirs && !theirs.includes('RangeError') && !hasSignedZero) {
+    if (ours !== theirs) {
       const at = Math.max(0, [...ours].findIndex((character, i) => character !== theirs[i]) - 80);
       different.push(`seed ${seed}: ${drawn.functions}\n${ours.slice(at, at + 200)}\n${theirs.slice(at, at + 200)}`);
     }
