@@ -374,7 +374,7 @@ export const GUARDS: readonly Guard[] = [
     name: 'shared-lock-ignored',
     what: 'only the first read of a shared ReadIndex learns of a lock',
     scenario: 'lists',
-    edits: [['if («locks.size > 0 && round.checked.length > 1 && !isOfRelease1(context)»)', 'false']],
+    edits: [['if («round.checked.length > 1»)', 'false']],
   },
   {
     name: 'stale-read-early',

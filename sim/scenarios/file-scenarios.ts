@@ -26,7 +26,7 @@ export const FILE_SCENARIOS = {
   },
   'corruption-snapshots': {
     ...CORRUPTION,
-    about: 'corrupt files that only raft snapshots can repair, as next to stores of TiKV or release 0.2.0',
+    about: 'corrupt files that only raft snapshots can repair, as next to stores of TiKV',
     withoutFetchRange: true,
     faults: { ...OTHER_FAULTS, 'corrupt-store': 60 },
   },

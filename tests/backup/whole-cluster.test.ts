@@ -214,7 +214,7 @@ test('restore: below the GC safe point, a deletion that arrives before the older
     await collect(target.client());
     {
       using _ = withoutMethods('ApplyDeletions');
-      await assert.rejects(restoreChain(target.plainClient, { backups: [full], log }), /upgrade it/);
+      await assert.rejects(restoreChain(target.plainClient, { backups: [full], log }), /use stores of Tessera/);
     }
     const { unary } = GrpcClient.prototype;
     t.mock.method(GrpcClient.prototype, 'unary', async function (this: GrpcClient, ...args: Parameters<typeof unary>) {

@@ -2,17 +2,15 @@
  * Compatibility with earlier releases. The data of every release opens in every later one. Servers and clients work only
  * with those of the adjacent releases (`version.ts`).
  *
- * This is the list of the changes for which the code still handles the earlier behavior, each with the release that
- * introduced it. That code refers to its entry, as in `SINCE.pdMembers`, so a search for the name finds all of it.
+ * This is the list of the stored formats whose earlier form the code still reads, each with the release that changed
+ * it. That code refers to its entry, as in `SINCE.pdMembers`, so a search for the name finds all of it.
  * `npm run check` rejects release numbers in other source files, and entries to which nothing refers.
  */
 export const SINCE = {
-  /**
-   * Stores replicate as TiKV does: the layout of read contexts, the order of peers, the headers of admin commands,
-   * the commit term in votes and the files of snapshots. They also exchange liveness heartbeats, and support
-   * flashback. The code calls the earlier behavior `release1`.
-   */
-  tikvReplication: '0.2.0',
+  /** Membership changes in the raft log name their proposer, and keep the order of peers as TiKV does. */
+  memberRules: '0.2.0',
+  /** The registration of a store in PD has a git hash. */
+  storeHashes: '0.2.0',
   /** PD has several members, and its journal is a raft log. */
   pdMembers: '0.2.0',
   /** PD keeps regions in a file of each member, and not in its replicated state. */
@@ -22,37 +20,19 @@ export const SINCE = {
   backupDescriptions: '0.3.0',
   /** A restore records its progress in the target's PD. */
   restoreRecords: '0.3.0',
-  /** A store can share regions with TiKV's stores. */
-  sharedRegions: '0.3.0',
-  /** Stores report their release and load, and announce whether they reach PD. */
-  storeReports: '0.3.0',
-  /** Stores scrub their files and compare their replicas on request. */
-  replicaChecks: '0.3.0',
   /** A directory with keys of API V1 is not switched to API V2. */
   apiVersionCheck: '0.3.0',
   /** PD validates isolation levels before it saves them. */
   isolationLevelCheck: '0.3.0',
   /** Schedulers save their times by the wall clock. */
   schedulerTimes: '0.3.0',
-  /** Replicas and PD members notice that they may have forgotten a promise, and poll the others before they vote. */
-  amnesia: '0.3.0',
   /** A store saves the term of each region's applied entry. */
   appliedTerms: '0.3.0',
 
   /** A backup lists what it contains, including its keyspace, and a log records the names of keyspaces. */
   backupInventory: '0.4.0',
-  /** PD runs a backup schedule. */
-  backupSchedules: '0.4.0',
-  /** Stores can reject all writes for a copy. */
-  writeFences: '0.4.0',
-  /** A log can be restored into a cluster in which GC has run. */
-  restoresAfterGc: '0.4.0',
-  /** `security.cert-allowed-match` can be `exact`. */
-  exactCertificateNames: '0.4.0',
   /** Cursors and watch tokens name their database. */
   stampedPositions: '0.4.0',
-  /** Processes attach to the owner of an embedded database, which holds a socket in addition to its lock. */
-  sharedDirectories: '0.4.0',
   /** An embedded database is not created in a directory that has other files. */
   ownDirectories: '0.4.0',
   /**
@@ -66,12 +46,6 @@ export const SINCE = {
   blobPlaces: '0.4.0',
   /** A batch of the raft log states how many earlier ones were not synced yet. */
   unsyncedBatches: '0.4.0',
-  /** Liveness heartbeats carry the status of their store. */
-  storeStatus: '0.4.0',
-  /** PD members report notices to the leader. */
-  memberNotices: '0.4.0',
-  /** PD applies its deprecated `disable-*` switches. */
-  deprecatedSwitches: '0.4.0',
 
   /**
    * PD keeps history records. Logs write timeline markers, and restores and copies record where their history begins.
@@ -92,18 +66,14 @@ export const SINCE = {
 
   /** A recovery that can lose writes begins a new timeline. */
   lossyRecoveries: '0.6.0',
-  /** Stores report what a lost PD needs to be rebuilt. */
-  pdRebuild: '0.6.0',
   /** A schedule names its folders in the order of their timelines. */
   timelineOrder: '0.6.0',
   /** The record of a copy has the timestamp window of its source. */
   timestampWindows: '0.6.0',
   /** The steps of a migration are recorded with their ids, and `changeColumn` converts defaults and parses JSON. */
   stepIds: '0.6.0',
-  /** A client announces itself before it first writes to a table. */
+  /** A table has a marker that its first writer deletes. */
   writerMarkers: '0.6.0',
-  /** The handles of a shared directory revoke their leases on table definitions when another one migrates. */
-  leaseRevocations: '0.6.0',
 
   /** The record of a migration has the data that it has touched, and ids that do not depend on Node.js. */
   touchedData: '0.7.0',
@@ -113,22 +83,18 @@ export const SINCE = {
   standbyKeyspaces: '0.7.0',
   /** A server rejects the data directory of TiKV or its PD. */
   tikvDirectories: '0.7.0',
-  /** Each recovery of PD begins a generation, which members, stores and clients compare. */
-  pdGenerations: '0.7.0',
+  /** The record of a move from TiKV's PD has the time of its commit. */
+  moveTimes: '0.7.0',
   /** The size samples of SST files count bytes before compression. */
   rawSizeSamples: '0.7.0',
-  /** Stores and PD members report how much of their data is not encrypted with the current data key. */
-  encryptionStatus: '0.8.0',
   /** A blob index records the compression ratio of its value. */
   blobRatios: '0.8.0',
   /** Large batches of the raft log are compressed, in segments of version 2. */
   compressedBatches: '0.8.0',
-  /** A store saves its GC threshold, sends it with its data, and rejects locks and incremental scans below it. */
+  /** A store saves its GC threshold. */
   gcThreshold: '0.9.0',
-  /** The handles of an embedded database stop their periodic work together. */
-  idleMode: '0.9.0',
 
-  /** Clients, PD members and the handles of a shared directory announce their release. */
+  /** Clients, PD members and handles announce their release. This entry is no format: the release gate needs it. */
   announcedReleases: '0.11.0',
   /** Every data step of a migration has an id that the developer has chosen. */
   requiredIds: '0.11.0',

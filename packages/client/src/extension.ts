@@ -107,10 +107,7 @@ export function cursorStampOf(client: Client): CursorStamp {
 }
 
 /** Lets schema changes skip their waits in a database that knows all its clients. See `schema-leases.ts`. */
-export function setLeaseHolders(
-  client: Client,
-  holders: Pick<SchemaLeases, 'isOnlyClient' | 'hasOlderClients' | 'revokeOthers'>,
-): void {
+export function setLeaseHolders(client: Client, holders: Pick<SchemaLeases, 'isOnlyClient' | 'revokeOthers'>): void {
   Object.assign(txnOf(client).core.schemaLeases, holders);
 }
 

@@ -13,7 +13,7 @@ export interface StoreReport {
   readonly logLosses: number;
   readonly diskFault: DiskFault | undefined;
   readonly notices: Notices;
-  /** Undefined for a store that does not report its load, such as TiKV or a release before `SINCE.storeReports`. */
+  /** Undefined for a store that does not report its load, such as TiKV. */
   readonly load: LoadReport | undefined;
 }
 
@@ -52,7 +52,6 @@ export interface RecentStalls {
 export interface Notices {
   readonly expiries: readonly CertificateExpiry[];
   readonly unkept: readonly UnkeptPromise[];
-  /** Releases before `SINCE.encryptionStatus` do not report it. */
   readonly encryption?: EncryptionStatus;
   readonly stalls?: readonly RecentStalls[];
 }

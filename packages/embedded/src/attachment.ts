@@ -93,7 +93,7 @@ export class Attachment {
 
   /** Resolves with true when all other handles have revoked their leases. */
   async revokeOtherLeases(): Promise<boolean> {
-    return this.#status?.revokesLeases === true && (await this.#revocations.request());
+    return this.#status !== undefined && (await this.#revocations.request());
   }
 
   get ownerName(): string {

@@ -16,7 +16,7 @@
  */
 
 import { join } from 'node:path';
-import { assert, describeError, probe, SINCE } from '@tessera/base';
+import { assert, describeError, probe } from '@tessera/base';
 import { releaseRefusal } from '@tessera/base/version';
 import { EmbeddedError } from '@tessera/client-core/embedded-error';
 import {
@@ -102,13 +102,6 @@ export class Membership {
     return this.#role.kind === 'owner' && !this.#hasFailed && this.#role.bridge.retentionsMs.length === 0;
   }
 
-  /** Whether another handle may be of a release before `SINCE.leaseRevocations`. */
-  get hasOlderHandles(): boolean {
-    const role = this.#role;
-    if (role.kind === 'owner') return false;
-    return role.kind !== 'attached' || role.attachment.status?.revokesLeases !== true;
-  }
-
   /** Resolves with true when all other handles have revoked their leases on table definitions. */
   async revokeOtherLeases(): Promise<boolean> {
     const role = this.#role;
@@ -172,7 +165,7 @@ export class Membership {
       else await sleep(this.#env.clock, POLL_MS, signal);
     }
     throw this.#locked(
-      `in another process that accepts no connections: it runs a Tessera release before ${SINCE.sharedDirectories}, or runs on another machine, or the ` +
+      `in another process that accepts no connections: it runs an early release of Tessera, or runs on another machine, or the ` +
         'file system does not support sockets; close it there first',
     );
   }

@@ -130,7 +130,6 @@ export async function openEmbedded(directory: string, options: EmbeddedOptions =
     if (env.disk.remote !== undefined) beforeExit(flushLog, closing.signal);
     setLeaseHolders(client, {
       isOnlyClient: () => membership.isAlone,
-      hasOlderClients: () => membership.hasOlderHandles,
       revokeOthers: () => membership.revokeOtherLeases(),
     });
     // Node's own timers keep the process alive until `close`, which parked ticks would not.

@@ -49,7 +49,6 @@ export type Request =
       readonly version?: string;
       readonly knowsTerms?: true;
       readonly revokesLeases?: true;
-      /** Absent before `SINCE.idleMode`. */
       readonly followsIdle?: true;
     }
   | { readonly kind: 'due'; readonly inMs: string }
@@ -102,7 +101,7 @@ export interface Status {
   /** Absent while the owner is starting or closing. */
   readonly settings: Settings | undefined;
   readonly terms: Terms;
-  /** Absent if the owner or an attached handle is of a release before `SINCE.leaseRevocations`. */
+  /** Only the release before `SINCE.announcedReleases` reads it. */
   readonly revokesLeases?: true;
 }
 

@@ -5,7 +5,7 @@
  */
 import { GrpcError, Status } from './status.ts';
 
-/** The request header that names the intended server. TiKV, its PD and earlier releases ignore it. */
+/** The request header that names the intended server. TiKV and its PD ignore it. */
 export const ADDRESSEE_HEADER = 'tessera-server';
 
 const REJECTION = 'wrong server: ';

@@ -274,9 +274,9 @@ export class Members {
   }
 }
 
-/** A PD of Tessera before `SINCE.pdGenerations` reports none, but is behind every PD that was recovered since. */
-function generationOf({ header, members }: pdpb.GetMembersResponse): number {
-  return header?.generation || (members.some(({ gitHash }) => gitHash === 'tessera') ? FIRST_GENERATION : 0);
+/** TiKV's PD reports none. */
+function generationOf({ header }: pdpb.GetMembersResponse): number {
+  return header?.generation ?? 0;
 }
 
 function seed(text: string): Endpoint {

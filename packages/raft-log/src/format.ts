@@ -33,7 +33,7 @@ export const ALIGNMENT = 512;
 export const HEADER_BYTES = 512;
 export const BATCH_HEADER_BYTES = 32;
 const VERSION = 1;
-/** Releases before `SINCE.compressedBatches` reject such a segment by its version, and leave the log unchanged. */
+/** Such a segment can have compressed batches. A log from before `SINCE.compressedBatches` has none. */
 const COMPRESSED_VERSION = 2;
 const VERSIONS = [VERSION, COMPRESSED_VERSION];
 const SEGMENT_MAGIC = [0x54, 0x53, 0x52, 0x41, 0x46, 0x54, 0x4c, 0x47] as const;

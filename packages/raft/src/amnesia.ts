@@ -13,8 +13,8 @@
  * This is safe if each committed entry is still readable on one voter, because a log that is at least as up to date as
  * that voter's contains the entry. It needs no leader, so it also works if all voters have amnesia.
  *
- * A poll is a pre-vote request for a term that is long past, which raft-rs and releases before `SINCE.amnesia` reject
- * with their term. They do not report their log, and as leaders they do not forget what the node had acknowledged. The
+ * A poll is a pre-vote request for a term that is long past, which raft-rs rejects
+ * with its term. It does not report its log, and as a leader it does not forget what the node had acknowledged. The
  * node then forces an election, and its floor is the first entry of the new leader.
  */
 import { equalBytes, utf8 } from '@tessera/base';
@@ -48,7 +48,7 @@ interface LogEnd {
 
 interface Report {
   readonly term: number;
-  /** Undefined if the member runs raft-rs or an earlier release. */
+  /** Undefined if the member runs raft-rs. */
   readonly end: LogEnd | undefined;
   readonly isLeader: boolean;
 }
@@ -268,7 +268,7 @@ export class Amnesia {
     core.send(poll);
   }
 
-  /** Handles a report, or the plain rejection with which raft-rs and earlier releases respond to a poll. */
+  /** Handles a report, or the plain rejection with which raft-rs responds to a poll. */
   onResponse(response: Message): void {
     const core = this.#core;
     const { from, term, context } = response;

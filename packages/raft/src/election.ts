@@ -139,13 +139,11 @@ export function handleVoteRequest(core: RaftCore, request: Message): void {
 export function attachCommitInfo(core: RaftCore, refusal: Message): void {
   refusal.commit = core.log.committed;
   refusal.commitTerm = core.log.term(core.log.committed) ?? 0;
-  // A release before `SINCE.tikvReplication` reads the commit term from this field.
-  refusal.logTerm = refusal.commitTerm;
 }
 
 /** Adopts the commit index in a vote rejection. Returns false if that aborted the campaign. */
 function learnCommit(core: RaftCore, refusal: Message): boolean {
-  if (!core.log.tryCommit(refusal.commit, refusal.commitTerm || refusal.logTerm)) return true;
+  if (!core.log.tryCommit(refusal.commit, refusal.commitTerm)) return true;
   // A newly committed configuration change may have changed the set of voters.
   if (!core.log.mayHoldConfChange(core.config.maxApplyingBytes)) return true;
   core.becomeFollower(core.term, NONE);

@@ -147,7 +147,6 @@ export class RaftStore {
       transport: options.transport,
       memory: this.memory.snapshots,
       directory: options.snapshotDirectory,
-      formatOf: (storeId) => (this.remoteStores.kindOf(storeId) === 'release1' ? 'release1' : 'tikv'),
     });
     this.remoteStores = new RemoteStores((storeId) => {
       for (const peer of this.peers.values()) {

@@ -5,7 +5,7 @@
  *
  * Reads share one engine snapshot until the next write or the end of the event-loop iteration.
  */
-import { assert, must, probe, SINCE } from '@tessera/base';
+import { assert, must, probe } from '@tessera/base';
 import { TS_MAX } from '@tessera/codec';
 import type { WriteBatch } from '@tessera/engine';
 import type { SSTMeta } from '@tessera/proto/import_sstpb';
@@ -40,7 +40,7 @@ import {
   storeIsClosing,
   type WriteListener,
 } from '@tessera/storage';
-import { changeFlaw, encodeChange, memberRules, transferFlaw } from './admin/admin-check.ts';
+import { changeFlaw, encodeChange, transferFlaw } from './admin/admin-check.ts';
 import { beginTransfer } from './admin/leader-transfer.ts';
 import { prepareFlaw, proposePrepareMerge } from './admin/merge-proposal.ts';
 import { proposeSplit } from './admin/split-proposal.ts';
@@ -183,7 +183,7 @@ export class RegionKv implements RaftKv {
         listener.written(undefined);
         break;
       case AdminCmdType.ChangePeerV2:
-        peer.proposeConfChange(encodeChange(peer, request, memberRules(this.#store, peer)), listener, nowMs);
+        peer.proposeConfChange(encodeChange(peer, request), listener, nowMs);
         break;
       case AdminCmdType.BatchSplit:
         proposeSplit(this.#store, peer, must(request.splits, 'the splits were checked'), listener);
@@ -335,12 +335,7 @@ export class RegionKv implements RaftKv {
       }
       case AdminCmdType.PrepareFlashback:
       case AdminCmdType.FinishFlashback:
-        if (!sameEpoch(sent, region.regionEpoch)) return epochNotMatch(sent, region, [region]);
-        return refusal(
-          this.#store.remoteStores.has(region, 'release1')
-            ? `a peer of the region is on a store running a release before ${SINCE.tikvReplication}, which does not support flashback; upgrade that store`
-            : undefined,
-        );
+        return sameEpoch(sent, region.regionEpoch) ? undefined : epochNotMatch(sent, region, [region]);
       default:
         return refusal(`unsupported admin command ${request.cmdType}`);
     }

@@ -296,7 +296,7 @@ async function openData(
   const ident = { ...(await resolveApiVersion(replication, known, config, options, env.clock)), engineUsed: true };
   if (!known.engineUsed || isReplacing || known.api !== ident.api)
     await writeIdent(env.disk, config['storage.data-dir'], ident);
-  // An earlier release may have collected garbage without saving a threshold.
+  // A release before `SINCE.gcThreshold` may have collected garbage without saving a threshold.
   if (!isPdDown) await orAborted(replication.thresholds.refresh().catch(ignoreFault), signal);
   return { replication, imports, ident };
 }

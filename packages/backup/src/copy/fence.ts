@@ -1,5 +1,5 @@
 /** Makes the stores of a database apply the write fence that its copy records describe. */
-import { describeError, SINCE } from '@tessera/base';
+import { describeError } from '@tessera/base';
 import { GrpcError, Status } from '@tessera/grpc';
 import { Tessera } from '@tessera/proto/tesserapb';
 import { BackupError } from '../common/backup-error.ts';
@@ -21,7 +21,7 @@ export async function refreshFences(cluster: BulkCluster, side: 'source' | 'targ
     } catch (error) {
       const store = `store ${id} (${address}) of the ${side}`;
       if (error instanceof GrpcError && error.status === Status.UNIMPLEMENTED) {
-        const text = `${store} cannot reject writes, which needs Tessera ${SINCE.writeFences} or later. Upgrade it`;
+        const text = `${store} cannot reject writes, which needs Tessera. Replace it`;
         const alternative = ', or stop the applications, wait for the copy to catch up, and run "tessera copy promote"';
         throw new BackupError('Backup:Refused', side === 'source' ? text + alternative : text, error);
       }

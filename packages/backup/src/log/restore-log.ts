@@ -8,17 +8,7 @@
  * when every value is there.
  */
 
-import {
-  clip,
-  earlierEnd,
-  isBeforeEnd,
-  type KeyRange,
-  laterStart,
-  mapAhead,
-  SINCE,
-  successor,
-  unionOf,
-} from '@tessera/base';
+import { clip, earlierEnd, isBeforeEnd, type KeyRange, laterStart, mapAhead, successor, unionOf } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf, timeoutOf } from '@tessera/client/extension';
 import { groupLogParts, storageOf } from '@tessera/external-storage';
@@ -90,10 +80,7 @@ export async function holdGcForLog(client: Client, from: bigint): Promise<SafePo
     stores[results.findIndex((one) => one.status === 'rejected' && one.reason?.status === Status.UNIMPLEMENTED)];
   if (old === undefined) return undefined;
   const text = `the target's GC safe point has passed the backup, and store ${old.id} cannot restore a log below it`;
-  throw new BackupError(
-    'Backup:Refused',
-    `${text}: upgrade it to Tessera ${SINCE.restoresAfterGc}, or use a cluster in which GC has not run yet`,
-  );
+  throw new BackupError('Backup:Refused', `${text}: use stores of Tessera, or a cluster in which GC has not run yet`);
 }
 
 /** This does not check that the log belongs to the restored backup. `restoreChain` does. */

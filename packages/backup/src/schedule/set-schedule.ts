@@ -1,7 +1,7 @@
 /** Sets and stops the backup schedule of a cluster. The PD leader runs it (`run-schedule.ts`). */
 
 import { hash } from 'node:crypto';
-import { fromUtf8, SINCE, utf8 } from '@tessera/base';
+import { fromUtf8, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { PD_KEYS, physicalMsOf } from '@tessera/codec';
 import { parentOf, storageText, subfolder } from '@tessera/external-storage';
@@ -24,7 +24,7 @@ export async function setSchedule(client: Client, options: ScheduleOptions): Pro
   const keys = await readBackupKeys(client);
   if (!keys.has(PD_KEYS.backupScheduler)) {
     reject(
-      `only "tessera pd" ${SINCE.backupSchedules} or later can run a backup schedule: start a log backup, and run "tessera backup" periodically instead`,
+      `only "tessera pd" can run a backup schedule: start a log backup, and run "tessera backup" periodically instead`,
     );
   }
   const url = storageText(place);

@@ -3,8 +3,8 @@
  * The warnings, the console's problems and the configuration reference are all derived from this table.
  *
  * A key that promises security, privacy, durability or a bound on a resource should be implemented. Until it is, it has
- * the kind `promise`, and setting it is reported prominently. It is not rejected, because a file that earlier releases
- * accepted must still start.
+ * the kind `promise`, and setting it is reported prominently. It is not rejected, because a file that TiKV
+ * accepts must start.
  */
 
 export interface IgnoredKeyGroup {

@@ -25,11 +25,6 @@ export interface ConfigItem<T> {
   readonly online?: boolean;
   /** True if the key is accepted for compatibility with TiKV's config files but has no effect. */
   readonly inert?: boolean;
-  /**
-   * True if an earlier release ignored the key, and so accepted any value. An invalid value in a file is then reported
-   * as an unkept promise, and does not prevent the start.
-   */
-  readonly wasIgnored?: boolean;
 }
 
 export type ConfigItems = Readonly<Record<string, ConfigItem<unknown>>>;

@@ -1,5 +1,5 @@
 /** `ctl encryption-status`: shows how much data of each server is in plaintext or under a retired data key. */
-import { describeError, SINCE, TesseraError } from '@tessera/base';
+import { describeError, TesseraError } from '@tessera/base';
 import type { EncryptionStatus } from '@tessera/codec/store-report';
 import type { Command } from 'commander';
 import { json, print, terminal } from '../common/terminal.ts';
@@ -25,7 +25,7 @@ export function encryptionStatusCommand(): Command {
       if (missing.length === 0) return;
       throw new TesseraError(
         'CLI:NoAnswer',
-        `no status from ${missing.join(', ')}: each server must be reachable and run Tessera ${SINCE.encryptionStatus} or later`,
+        `no status from ${missing.join(', ')}: each server must be reachable and run Tessera`,
       );
     });
 }

@@ -1,5 +1,5 @@
 /** `ctl store scrub` and `ctl store accept-loss`, which use the `/repair` routes of a store's status port. */
-import { describeError, formatSize, plural, SINCE, silentLogger, TesseraError } from '@tessera/base';
+import { describeError, formatSize, plural, silentLogger, TesseraError } from '@tessera/base';
 import { sleep } from '@tessera/env';
 import { createNodeEnv } from '@tessera/env/node';
 import { Command } from 'commander';
@@ -65,8 +65,7 @@ function withStores(
         const { status, text } = await api
           .requestStore(address, method, path)
           .catch((error: unknown) => fail(describeError(error)));
-        if (status === 404)
-          fail(`it does not support this command, which requires Tessera ${SINCE.replicaChecks} or later`);
+        if (status === 404) fail('it does not support this command, which requires a store of Tessera');
         if (status !== 200) fail(text || `status ${status}`);
         return JSON.parse(text) as T;
       },

@@ -17,11 +17,6 @@ export class SchemaLeases {
   /** Whether no other client can hold a lease. The embedded database replaces this function. */
   isOnlyClient: () => boolean = () => false;
   /**
-   * Whether a client is known to be of a release before `SINCE.writerMarkers`. A cluster cannot know. The embedded database
-   * replaces this function.
-   */
-  hasOlderClients: () => boolean = () => false;
-  /**
    * Resolves with true when all other clients have revoked their leases, and with false if they cannot be reached, as in
    * a cluster. It stays pending while one of them is paused. The embedded database replaces this function.
    */

@@ -122,7 +122,7 @@ class BatchChannel implements CallHolder {
   #nextId = 1;
   #unaryCalls = 0;
   #unaryOnly = false;
-  /** Set by StoreNotMatch, with which TiKV and earlier releases respond. The calls in flight get their responses first. */
+  /** Set by StoreNotMatch, with which TiKV responds. The calls in flight get their responses first. */
   #isWrongStore = false;
   #retired = false;
   #isClosed = false;

@@ -81,7 +81,7 @@ export interface PessimisticallyLocked {
   readonly values: readonly (Uint8Array | undefined)[];
   /** If not 0, the key was locked despite a commit at this timestamp, which is newer than that of the request. */
   readonly conflictTs: bigint;
-  /** The number of requests that still wait for the first key. TiKV and older stores report none. */
+  /** The number of requests that still wait for the first key. TiKV reports none. */
   readonly waiters: number;
   /** Whether only the keys with an entry in `values` were locked. */
   readonly hasMore: boolean;

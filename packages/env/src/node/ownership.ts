@@ -6,15 +6,15 @@
  *   no live socket? -> lock `LOCK` -> publish our socket -> still no other live socket? -> owner
  *
  * Each candidate publishes its socket before it checks for others, so at least one of two candidates sees the other,
- * whatever happened to `LOCK`. The lock breaks ties, and it excludes releases before `SINCE.sharedDirectories`, which
- * know nothing else. For their sake the owner renews it periodically and before it writes, and stops writing if one of
- * them has taken the directory meanwhile. That version then reads files that no longer change.
+ * whatever happened to `LOCK`. The lock breaks ties, and it excludes the processes that cannot see the socket: those on
+ * another machine, and all of them on a file system without sockets. For their sake the owner renews it before it writes, and
+ * stops writing if one of them has taken the directory meanwhile. That process then reads files that no longer change.
  */
 
 import fs from 'node:fs';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
-import { must, SINCE } from '@tessera/base';
+import { must } from '@tessera/base';
 import { DiskError, errnoOf, NetworkError } from '../faults.ts';
 import type { Claim, ClaimEvents, Owner, Ownership } from '../ownership.ts';
 import type { Disk, DiskFile, OpenMode, RemoteDisk } from '../ports.ts';
@@ -26,19 +26,19 @@ import { connectIn, isOwnerEntry, listenIn, newSocketName, pidOfSocket, removeEn
 import { realMonotonicMs, realTimers } from './real-timers.ts';
 import { NodeSocket } from './socket.ts';
 
-/** Shorter than the start of a process that opens a database. */
-const RENEW_MS = 100;
-/** The interval once nothing has been written for as long. It is shorter than another handle waits for a missing socket. */
-const IDLE_RENEW_MS = 2500;
+/** The interval of checks while nothing is written. It is shorter than another handle waits for a missing socket. */
+const CHECK_MS = 2500;
+/** The interval if the lock is the only protection. It is shorter than the start of a process that opens a database. */
+const SOCKETLESS_CHECK_MS = 100;
 /**
- * A commit relies on a renewal for this long, because renewing takes system calls. An old version needs longer to get
+ * A commit relies on a renewal for this long, because renewing takes system calls. Another process needs longer to get
  * from the lock to the Raft log: it first starts PD, which syncs its journal several times.
  */
 const COMMIT_TRUST_MS = 5;
-/** The interval at which a missing socket is created again. Some file systems never support one. */
+/** The minimum interval at which a missing socket is created again. Some file systems never support one. */
 const REPUBLISH_MS = 1000;
 
-const INTRUDED = `was opened by another process, probably of a Tessera release before ${SINCE.sharedDirectories}, after this one had read its LOCK files`;
+const INTRUDED = 'was opened by another process after this one had read its LOCK files';
 
 /** The paths of this thread's sockets. Tools such as `fs.cp` reject sockets, so an exit without `close` removes them. */
 const published = new Set<string>();
@@ -113,18 +113,13 @@ class NodeClaim implements Claim {
   readonly #inode: number;
   readonly #lock: DirectoryLock;
   /** The locks of PD, the store and the engine. Unlike the outer lock, a mere candidate never takes them. */
-  readonly #innerLocks = new Map<DirectoryLock, string>();
+  readonly #innerLocks = new Set<DirectoryLock>();
   #server: Server | undefined;
   #publishing: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
   #renewedMs = realMonotonicMs();
   #republishMs = this.#renewedMs + REPUBLISH_MS;
   #loss: Error | undefined;
-  /** The number of files that are being opened, one of which may be a new manifest of this process. */
-  #opening = 0;
-  #writtenMs = this.#renewedMs;
-  /** While renewals are rare, the result of `#newestManifest` when they became so. */
-  #idleManifest: string | undefined;
 
   constructor(directory: string, events: ClaimEvents) {
     this.#directory = directory;
@@ -148,31 +143,13 @@ class NodeClaim implements Claim {
     const others = entriesOf(this.#directory).filter((name) => !name.startsWith(this.#name));
     if ((await findAmong(this.#directory, others)) !== undefined) return false;
     for (const name of others) removeEntry(join(this.#directory, name));
-    this.#tickEvery(RENEW_MS);
+    this.#scheduleTick();
     return true;
   }
 
-  #tickEvery(intervalMs: number): void {
-    realTimers.clearInterval(this.#timer);
-    this.#timer = realTimers.setInterval(() => this.#tick(), intervalMs).unref();
-  }
-
-  /**
-   * An old release can come and go between two rare renewals, but it replaces the engine's manifest whenever it opens the
-   * directory. Returns undefined if the directories cannot be listed.
-   */
-  #newestManifest(): string | undefined {
-    try {
-      const names = [...this.#innerLocks.values()].flatMap((directory) => fs.readdirSync(directory));
-      return (
-        names
-          .filter((name) => name.startsWith('MANIFEST-'))
-          .sort()
-          .at(-1) ?? ''
-      );
-    } catch {
-      return undefined;
-    }
+  #scheduleTick(): void {
+    const delayMs = this.#server === undefined ? SOCKETLESS_CHECK_MS : CHECK_MS;
+    this.#timer = realTimers.setTimeout(() => this.#tick(), delayMs).unref();
   }
 
   async #publish(): Promise<void> {
@@ -184,27 +161,24 @@ class NodeClaim implements Claim {
   }
 
   #tick(): void {
-    this.#checkInode();
+    this.#scheduleTick();
     this.#renew();
     if (this.#loss !== undefined || this.#renewedMs < this.#republishMs) return;
     this.#republishMs = this.#renewedMs + REPUBLISH_MS;
     // A renewal releases the outer lock for an instant, in which the inner ones must hold.
     if (!this.#renewInner()) this.#lose(INTRUDED);
     else if (!fs.existsSync(this.#path)) this.#publishing = this.#publish();
-    if (this.#idleManifest !== undefined || this.#opening > 0 || this.#renewedMs - this.#writtenMs < IDLE_RENEW_MS)
-      return;
-    this.#idleManifest = this.#newestManifest();
-    if (this.#idleManifest !== undefined) this.#tickEvery(IDLE_RENEW_MS);
   }
 
   #renew(): void {
     this.#renewedMs = realMonotonicMs();
+    this.#checkInode();
     if (this.#loss === undefined && !this.#lock.renew() && !this.#renewInner()) this.#lose(INTRUDED);
   }
 
   /** Tries every lock, because each one that is regained keeps the other process out until our jobs have ended. */
   #renewInner(): boolean {
-    return !Array.from(this.#innerLocks.keys(), (lock) => lock.renew()).includes(false);
+    return !Array.from(this.#innerLocks, (lock) => lock.renew()).includes(false);
   }
 
   #checkInode(): void {
@@ -223,45 +197,26 @@ class NodeClaim implements Claim {
     realTimers.setImmediate(() => this.#events.onLost(loss));
   }
 
-  /** Returns a rejection if open files must no longer be changed. It relies on a renewal for `trustMs`. */
+  /** Returns a rejection if the directory must no longer be changed. It relies on a renewal for `trustMs`. */
   denyWrite(path: string, trustMs = 0): Promise<never> | undefined {
-    this.#writtenMs = realMonotonicMs();
-    if (this.#writtenMs - this.#renewedMs >= trustMs) this.#renew();
-    if (this.#idleManifest !== undefined) {
-      this.#checkInode();
-      if ((this.#newestManifest() ?? '') > this.#idleManifest) this.#lose(INTRUDED);
-      this.#idleManifest = undefined;
-      this.#tickEvery(RENEW_MS);
-    }
+    if (realMonotonicMs() - this.#renewedMs >= trustMs) this.#renew();
     return this.#loss && Promise.reject(new DiskError('write', path, 'ESTALE', this.#loss));
-  }
-
-  /** Like {@link denyWrite}, for an operation on a path, which may lead into a new database by now. */
-  denyPath(path: string): Promise<never> | undefined {
-    this.#checkInode();
-    return this.denyWrite(path);
-  }
-
-  opening(file: Promise<DiskFile>): Promise<DiskFile> {
-    this.#opening++;
-    return file.finally(() => this.#opening--);
   }
 
   lockInner(path: string): DirectoryLock {
     const lock = lockDirectory(path);
-    this.#innerLocks.set(lock, path);
+    this.#innerLocks.add(lock);
     return lock;
   }
 
   async release(): Promise<void> {
-    realTimers.clearInterval(this.#timer);
-    this.#idleManifest = undefined;
+    realTimers.clearTimeout(this.#timer);
     await this.#publishing;
     this.#server?.close();
     removeEntry(this.#path);
     published.delete(this.#path);
     if (published.size === 0) process.off('exit', removePublished);
-    for (const lock of [...this.#innerLocks.keys(), this.#lock]) await lock.release();
+    for (const lock of [...this.#innerLocks, this.#lock]) await lock.release();
   }
 }
 
@@ -277,12 +232,12 @@ class OwnedDisk extends GuardedDisk {
   }
 
   protected denyPath(path: string): Promise<never> | undefined {
-    return this.#claim.denyPath(path);
+    return this.#claim.denyWrite(path);
   }
 
   override async open(path: string, mode: OpenMode): Promise<DiskFile> {
     const claim = this.#claim;
-    const file = await claim.opening(super.open(path, mode));
+    const file = await super.open(path, mode);
     if (mode === 'read') return file;
     const { write, writeDurably, truncate } = file;
     file.write = (bytes, position) => claim.denyWrite(path) ?? write.call(file, bytes, position);

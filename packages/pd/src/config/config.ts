@@ -131,10 +131,7 @@ function withCurrentSwitches(leaves: readonly [string, unknown][]): [string, unk
     const setting = DEPRECATED_SWITCHES.get(path);
     return setting !== undefined && String(value) === 'true' ? [setting] : [];
   });
-  // A release before `SINCE.deprecatedSwitches` accepted any value for them, including a table.
-  const isDeprecated = (path: string): boolean =>
-    [...DEPRECATED_SWITCHES.keys()].some((name) => `${path}.`.startsWith(`${name}.`));
-  return [...implied, ...leaves.filter(([path]) => !isDeprecated(path))];
+  return [...implied, ...leaves.filter(([path]) => !DEPRECATED_SWITCHES.has(path))];
 }
 
 /** Converts TOML or JSON values, keyed by path, to the units of {@link PdConfig}. Errors name the path. */

@@ -389,7 +389,7 @@ test('console: a shared disk is counted once, and each store is listed with its 
   assert.deepEqual(overview.disks, { count: 4, capacityBytes: 3200, availableBytes: 2780 });
   assert.deepEqual(
     overview.stores.slice(3).map(({ version }) => version),
-    ['0.3.1-rc.1', 'before 0.3.0', 'TiKV 8.5.4'],
+    ['0.3.1-rc.1', 'unknown', 'TiKV 8.5.4'],
   );
   assert.deepEqual(
     overview.stores.slice(3).map(({ memoryHolders }) => memoryHolders.map(({ name, bytes }) => `${name} ${bytes}`)),

@@ -1,6 +1,5 @@
 /** The console's overview API: a summary of the cluster and a list of its problems. */
 
-import { SINCE } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
 import { type DiskReport, decodeStoreReport } from '@tessera/codec/store-report';
 import type { Leaving, Load, Overview, Problem, StoreRow } from '@tessera/dashboard/api';
@@ -104,7 +103,7 @@ function diskTotals(stores: readonly StoreRow[], disks: readonly (DiskReport | u
 function releaseOf({ meta, stats }: StoreInfo): string {
   if (/^(?!tessera)./.test(meta.gitHash)) return `TiKV ${meta.version}`;
   if (stats === undefined) return 'unknown';
-  return decodeStoreReport(stats.opLatencies).load?.release ?? `before ${SINCE.storeReports}`;
+  return decodeStoreReport(stats.opLatencies).load?.release ?? 'unknown';
 }
 
 function storeRow(pd: PdContext, store: StoreInfo): StoreRow {

@@ -69,8 +69,7 @@ export class MemberNotices {
             responded();
             this.#received.set(memberId, decodeNotices(values));
           },
-          // The console reports an unreachable member separately, and releases before `SINCE.memberNotices` have no
-          // notices.
+          // The console reports an unreachable member separately.
           () => undefined,
         );
     }

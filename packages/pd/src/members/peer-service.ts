@@ -1,9 +1,11 @@
 /** The service on the peer URL: it receives raft messages and snapshots, and reports the members and their progress. */
+
+import { earlyRefusal } from '@tessera/base/version';
 import { type GrpcServer, type ServerCall, Status, type StreamReceiver, wrongServer } from '@tessera/grpc';
 import { MembersResponse, Peer, RaftMessages, SnapshotChunk, SnapshotDone } from '@tessera/proto/pdpeer';
 import { Message as RaftMessage } from '@tessera/raft';
 import { readClusterId } from '../cluster/identity.ts';
-import { FIRST_GENERATION, generationOf } from '../state/generation.ts';
+import { generationOf } from '../state/generation.ts';
 import { raftIdOf } from '../state/members.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
 import { type PeerTransport, REMOVED_STATUS } from './peer-transport.ts';
@@ -22,7 +24,7 @@ export function registerPeerService(
     message: (bytes) => {
       const received = RaftMessages.decode(bytes);
       const [first] = received.messages;
-      if (rejectsGeneration(log, call, received, first?.from ?? 0)) return;
+      if (rejectsGeneration(log, call, received)) return;
       if (rejectsSender(log, call, received.clusterId, first?.from ?? 0)) {
         if (first !== undefined) guard.addressedByOtherCluster(first);
       } else if (first !== undefined && first.to !== log.raft.id) {
@@ -55,22 +57,19 @@ export function registerPeerService(
  * Nothing that a member knows applies to one of another generation. The one with the earlier generation exits when a
  * response to its own call shows that, because a request must not be able to stop a member.
  */
-function rejectsGeneration(
-  log: ReplicatedLog,
-  call: ServerCall,
-  { clusterId, generation }: RaftMessages,
-  from: number,
-): boolean {
+function rejectsGeneration(log: ReplicatedLog, call: ServerCall, { clusterId, generation }: RaftMessages): boolean {
   const own = generationOf(log.state.kv);
   if (generation === own || clusterId === 0n || clusterId !== readClusterId(log.state.kv)) return false;
   if (generation > own) {
     call.finish(Status.UNAVAILABLE, `this member has the earlier generation ${own}`);
     return true;
   }
-  // A sender before `SINCE.pdGenerations` is judged by the member list, which only the leader is sure to have in full.
-  if (generation === 0 && (own === FIRST_GENERATION || log.state.members.byRaftId(from) !== undefined)) return false;
+  if (generation === 0) {
+    call.finish(Status.PERMISSION_DENIED, earlyRefusal('the PD member'));
+    return true;
+  }
   call.send(RaftMessages, { clusterId, generation: own });
-  call.finish(generation > 0 || log.raft.isLeader ? REMOVED_STATUS : Status.UNAVAILABLE, 'the member was superseded');
+  call.finish(REMOVED_STATUS, 'the member was superseded');
   return true;
 }
 
@@ -101,7 +100,7 @@ class SnapshotReceiver implements StreamReceiver {
   message(bytes: Uint8Array): void {
     const { clusterId, generation, data } = SnapshotChunk.decode(bytes);
     const { kv } = this.#log.state;
-    if (generation !== 0 && clusterId === readClusterId(kv) && generation !== generationOf(kv)) {
+    if (clusterId === readClusterId(kv) && generation !== generationOf(kv)) {
       this.#call.finish(Status.INVALID_ARGUMENT, 'the snapshot is from another generation of PD');
       return;
     }

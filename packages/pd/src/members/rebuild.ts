@@ -6,7 +6,7 @@
  * The state has the highest ID and timestamp that any store has seen. `log-start.ts` then skips ahead as it does for
  * `force-new-cluster`, which covers what PD had issued and no store that responded has seen.
  */
-import { describeError, type Logger, must, SINCE, TesseraError, utf8 } from '@tessera/base';
+import { describeError, type Logger, must, TesseraError, utf8 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { composeTimestamp, laterTs, physicalMsOf } from '@tessera/codec/timestamp';
 import type { Clock } from '@tessera/env';
@@ -98,8 +98,7 @@ async function surveyStores({ config, channels, log, signal }: RebuildOptions): 
     } catch (error) {
       signal?.throwIfAborted();
       if (!(error instanceof GrpcError)) throw error;
-      if (error.status === Status.UNIMPLEMENTED)
-        reject(`${address} is not a store of Tessera ${SINCE.pdRebuild} or later`, error);
+      if (error.status === Status.UNIMPLEMENTED) reject(`${address} is not a store of Tessera`, error);
       if (error.status !== Status.UNAVAILABLE || named.includes(address))
         reject(`the store at ${address} failed: ${describeError(error)}`, error);
       log.warn?.('rebuilding PD without a store that does not respond', { address, error: describeError(error) });

@@ -19,7 +19,7 @@ import { type Clock, sleep } from '@tessera/env';
 import { type MembersResponse, Peer } from '@tessera/proto/pdpeer';
 import { type Message, MessageType, newMessage } from '@tessera/raft';
 import { readClusterId } from '../cluster/identity.ts';
-import { FIRST_GENERATION, generationOf } from '../state/generation.ts';
+import { generationOf } from '../state/generation.ts';
 import { Keys } from '../state/keys.ts';
 import { idOf, raftIdOf } from '../state/members.ts';
 import type { ReplicatedLog } from '../state/replicated-log.ts';
@@ -160,13 +160,11 @@ export class RestartGuard implements Verdicts {
   }
 
   /** Returns whether a member's response is about this member's generation. If it is a later one, this member exits. */
-  isSameGeneration(url: string, { clusterId, generation, node }: MembersResponse): boolean {
-    const { kv, members } = this.#options.durable.state;
+  isSameGeneration(url: string, { clusterId, generation }: MembersResponse): boolean {
+    const { kv } = this.#options.durable.state;
     if (clusterId !== readClusterId(kv)) return true;
     const own = generationOf(kv);
     if (generation > own) this.superseded(`the member at ${url}`, generation);
-    // A member before `SINCE.pdGenerations` reports none.
-    if (generation === 0) return own === FIRST_GENERATION || members.byRaftId(node) !== undefined;
     return generation === own;
   }
 
@@ -310,7 +308,7 @@ export class RestartGuard implements Verdicts {
     return false;
   }
 
-  /** The member list is the only evidence that members of a release before `SINCE.amnesia` have. */
+  /** Rejects this member if another member's list shows that it was removed, is unknown, or has lost its journal. */
   #checkMembership(url: string, { clusterId, members, removedMemberId }: MembersResponse): void {
     const { durable, identity } = this.#options;
     if (removedMemberId.includes(durable.memberId)) this.reject(removedError(identity));

@@ -16,10 +16,9 @@ import { ignoreFault } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
 import { physicalMsOf } from '@tessera/codec/timestamp';
 import { type Clock, sleep, stopwatch } from '@tessera/env';
-import { GrpcError, Status } from '@tessera/grpc';
 import { parseEndpoint } from '@tessera/pd-client';
 import * as metapb from '@tessera/proto/metapb';
-import { Repair, type WitnessRequestInit, WitnessResponse } from '@tessera/proto/tesserapb';
+import { Repair, type WitnessRequestInit, type WitnessResponse } from '@tessera/proto/tesserapb';
 import type { Cluster } from '../cluster/cluster.ts';
 import { DISCONNECTED_AFTER_MS } from '../cluster/store-view.ts';
 import type { Scope } from '../common/scope.ts';
@@ -67,12 +66,7 @@ export async function askWitness(
   const url = `http://${address}`;
   if (!URL.canParse(url)) return undefined;
   using channel = channels.open(url);
-  const response = await channel.client.unary(Repair.Witness, request, { timeoutMs }).catch((error: unknown) =>
-    // A store before `SINCE.pdGenerations` runs, but reports the generation 0.
-    error instanceof GrpcError && error.status === Status.UNIMPLEMENTED
-      ? WitnessResponse.decode(WitnessResponse.encode({ clusterId }))
-      : ignoreFault(error),
-  );
+  const response = await channel.client.unary(Repair.Witness, request, { timeoutMs }).catch(ignoreFault);
   return response?.clusterId === clusterId ? response : undefined;
 }
 

@@ -14,7 +14,7 @@ import type { MvccKv } from './mvcc-kv.ts';
 import { readU64, u64Bytes } from './stored-values.ts';
 
 /** The generation of a PD that has never been recovered. */
-export const FIRST_GENERATION = 1;
+const FIRST_GENERATION = 1;
 
 /** An upper estimate of the IDs allocated after the last window that this member knows. */
 const SKIPPED_IDS = 1_000_000;

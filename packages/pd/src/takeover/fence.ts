@@ -45,7 +45,7 @@ export async function readRecord(channel: GrpcClient): Promise<MoveRecord | unde
   const stored = await readKey(channel, PD_KEYS.pdMove);
   if (stored === undefined) return undefined;
   const record = JSON.parse(fromUtf8(stored.value)) as Omit<MoveRecord, 'committedMs'> & Partial<MoveRecord>;
-  // A release before `SINCE.pdGenerations` did not record the time. The end of the window stands in for it.
+  // A release before `SINCE.moveTimes` did not record the time. The end of the window stands in for it.
   return { ...record, committedMs: record.committedMs ?? Number(BigInt(record.windowEndNs) / 1_000_000n) };
 }
 

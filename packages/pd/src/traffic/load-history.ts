@@ -107,7 +107,7 @@ function sampleOf({ opLatencies, cpuUsages, queryStats, interval }: pdpb.StoreSt
     return [seconds, ...counts, cpuMs / 1000, memoryBytes * seconds, ...report.latencies];
   }
   if (cpuUsages.length === 0 || interval === undefined) return undefined;
-  // TiKV and older releases report only their queries, and the CPU usage of each thread in percent.
+  // TiKV reports only its queries, and the CPU usage of each thread in percent.
   const seconds = interval.endTimestamp - interval.startTimestamp;
   const queries = Object.values(queryStats ?? {}).reduce<number>((sum, count) => sum + Number(count), 0);
   const cores = cpuUsages.reduce((sum, { value }) => sum + value, 0) / 100;

@@ -2,12 +2,12 @@
 
 import { DiskUsage } from '@tessera/proto/disk_usage';
 import { ConfChangeType } from '@tessera/proto/eraftpb';
-import { type Peer as MetaPeer, PeerRole } from '@tessera/proto/metapb';
+import { type Peer as MetaPeer, PeerRole, type Region } from '@tessera/proto/metapb';
 import { AdminCmdType, type AdminRequest, ChangePeerRequest } from '@tessera/proto/raft_cmdpb';
 import type { ConfChangeV2 } from '@tessera/raft';
 import type { Peer } from '../peer/peer.ts';
 import { encodeAdmin } from '../region/command.ts';
-import { changeMembers, type MemberRules, peerById, toConfChange } from '../region/region.ts';
+import { changeMembers, peerById, toConfChange } from '../region/region.ts';
 import type { DiskSpace } from '../store/disk-space.ts';
 import { type ReportingStore, silentMs } from './region-stats.ts';
 
@@ -53,22 +53,23 @@ export function transferFlaw(store: CheckingStore, peer: Peer, to: MetaPeer | un
   return isSilent ? `the transfer target, peer ${target.id}, is not responding` : undefined;
 }
 
-/** Returns the rules that all members of the region implement. */
-export function memberRules(store: CheckingStore, peer: Peer): MemberRules {
-  return store.remoteStores.has(peer.region, 'release1') ? 'release1' : 'tikv';
-}
-
-/** Encodes a membership change. TiKV removes a peer only if all its fields match, so they are taken from the region. */
-export function encodeChange({ region, peerId }: Peer, request: AdminRequest, rules: MemberRules): ConfChangeV2 {
-  const changes = (request.changePeerV2?.changes ?? []).map((change) => {
-    if (change.changeType !== ConfChangeType.RemoveNode) return change;
+/** TiKV removes a peer only if all its fields match, so they are taken from the region. */
+function exactChanges(region: Region, request: AdminRequest): ChangePeerRequest[] {
+  return (request.changePeerV2?.changes ?? []).map((change) => {
+    const present = peerById(region, change.peer?.id ?? 0);
+    const isRemoval = change.changeType === ConfChangeType.RemoveNode && present?.storeId === change.peer?.storeId;
+    if (!isRemoval) return change;
     const exact = new ChangePeerRequest();
     exact.changeType = change.changeType;
-    exact.peer = peerById(region, change.peer?.id ?? 0);
+    exact.peer = present;
     return exact;
   });
+}
+
+export function encodeChange({ region, peerId }: Peer, request: AdminRequest): ConfChangeV2 {
+  const changes = exactChanges(region, request);
   const order = { cmdType: AdminCmdType.ChangePeerV2, changePeerV2: { changes } };
-  return toConfChange(changes, encodeAdmin(region, order, rules === 'tikv' ? peerById(region, peerId) : undefined));
+  return toConfChange(changes, encodeAdmin(region, order, peerById(region, peerId)));
 }
 
 export function changeFlaw(peer: Peer, request: AdminRequest): string | undefined {
@@ -88,7 +89,6 @@ export function changeFlaw(peer: Peer, request: AdminRequest): string | undefine
   }
   // A new leader does not know the commit index yet, so its region may be stale.
   if (peer.appliedTerm !== peer.term) return 'the leader has not applied an entry of its term';
-  // Both rule sets accept the same changes once `encodeChange` has filled in the peers to be removed.
-  const result = changeMembers(peer.region, changes, 'release1');
+  const result = changeMembers(peer.region, exactChanges(peer.region, request));
   return typeof result === 'string' ? result : undefined;
 }

@@ -39,7 +39,7 @@ const PURGE_TICKS = 10;
 
 /**
  * A follower's request that its leader truncate the log up to the message's index. The type belongs to TiKV's
- * partitioned engine, and is never sent to TiKV. Earlier releases ignore it.
+ * partitioned engine, and is never sent to TiKV.
  */
 export const TRUNCATION_REQUEST = ExtraMessageType.MsgFlushMemtable;
 

@@ -23,10 +23,7 @@ export interface RaftStoreOptions {
   readonly transport: Transport;
   /** The directory for snapshots in transit, exclusive to this store. It is created if it is missing. */
   readonly snapshotDirectory: string;
-  /**
-   * The stores that PD reports as running TiKV or a release before `SINCE.tikvReplication`. More can be added later
-   * through `RaftStore.remoteStores`.
-   */
+  /** The stores that PD reports as running TiKV. More can be added later through `RaftStore.remoteStores`. */
   readonly otherStores?: ReadonlyMap<number, StoreKind>;
   /** Pass it if other files are monitored too. By default, the store judges its disk by the raft log's syncs alone. */
   readonly diskHealth?: DiskHealth;

@@ -4,7 +4,7 @@ import { must, utf8 } from '@tessera/base';
 import type { RaftMessage } from '@tessera/proto/raft_serverpb';
 import { newEpoch, newPeer, newRegion } from '../region/region.ts';
 import { TestStores } from '../testing/test-stores.ts';
-import { RemoteStores } from './remote-stores.ts';
+import { encodeLivenessHeartbeat, RemoteStores } from './remote-stores.ts';
 
 const region = newRegion(1, utf8(''), utf8(''), newEpoch(1, 1), [newPeer(11, 1), newPeer(12, 2), newPeer(13, 3)]);
 
@@ -19,8 +19,8 @@ test('other stores: a peer extends its election timeout for the lease of a TiKV 
   remoteStores.described(2, 'tikv');
   assert.deepEqual(times(remoteStores), [800, 10_000]);
   // A store's own liveness heartbeat takes precedence.
-  remoteStores.onLivenessHeartbeat(2, new Uint8Array(0));
-  assert.deepEqual([remoteStores.kindOf(2), ...times(remoteStores)], ['release1', 800, 1000]);
+  remoteStores.onLivenessHeartbeat(2, encodeLivenessHeartbeat({ electionMs: 1000, tickMs: 100 }));
+  assert.deepEqual([remoteStores.kindOf(2), ...times(remoteStores)], ['current', 800, 1000]);
 });
 
 test('other stores: no lease relies on a voter that has not announced its timeouts', () => {

@@ -1,7 +1,7 @@
 /**
  * Tracks the protocol and the timeouts of the stores that share regions with this one. A store sends a liveness
- * heartbeat (a message with region id 0) before any other message and then every few ticks. TiKV and a release before
- * `SINCE.tikvReplication` do not announce this information, so PD reports which stores run them.
+ * heartbeat (a message with region id 0) before any other message and then every few ticks. TiKV does not
+ * announce this information, so PD reports which stores run it.
  *
  * A leader may serve reads locally only while the voters that confirmed it reject other candidates. So, for every
  * region:
@@ -17,13 +17,9 @@ import { PeerRole, type Region } from '@tessera/proto/metapb';
 import { GRACE_MS_MAX } from './event-loop-lag.ts';
 import { type StoreStatus, UNANNOUNCED } from './store-status.ts';
 
-/** `release1` is a release before `SINCE.tikvReplication`. */
-export type StoreKind = 'current' | 'release1' | 'tikv';
+export type StoreKind = 'current' | 'tikv';
 
-/**
- * Whether a store has been able to reach PD for the last few seconds. Stores before `SINCE.storeReports` do not
- * announce it.
- */
+/** Whether a store has been able to reach PD for the last few seconds. TiKV does not announce it. */
 export type PdLink = 'unknown' | 'connected' | 'isolated';
 
 /** In the order of their codes in a liveness heartbeat. */
@@ -47,20 +43,18 @@ interface OtherStore {
   readonly times: StoreTimes | undefined;
 }
 
-/** The defaults of TiKV and of a release before `SINCE.tikvReplication`, which do not announce their timeouts. */
+/** The defaults of TiKV, which does not announce its timeouts. */
 const TIKV: OtherStore = { kind: 'tikv', times: { electionMs: 10_000, tickMs: 1000 } };
-const RELEASE1: OtherStore = { kind: 'release1', times: { electionMs: 1000, tickMs: 100 } };
 const SILENT: OtherStore = { kind: 'current', times: undefined };
 
 /** The maximum lease as a fraction of the election timeout. The remainder allows for clock drift. */
 export const LEASE_SHARE_MAX = 0.9;
-const HEARTBEAT_BYTES_MIN = 9;
 const HEARTBEAT_BYTES_WITH_GRACE = 13;
 const HEARTBEAT_VERSION = 1;
 
 /**
  * version (1) | electionMs (u32) | tickMs (u32) | graceMs (u32) | PD link (1), little-endian.
- * The last two fields may be missing, and more may follow.
+ * More fields may follow.
  */
 export function encodeLivenessHeartbeat(
   { electionMs, tickMs, graceMs = 0 }: StoreTimes,
@@ -82,9 +76,9 @@ export function heartbeatExtension(bytes: Uint8Array): Uint8Array {
 }
 
 function decodeLivenessHeartbeat(bytes: Uint8Array): StoreTimes | undefined {
-  if (bytes.length < HEARTBEAT_BYTES_MIN || bytes[0] === 0) return undefined;
+  if (bytes.length < HEARTBEAT_BYTES_WITH_GRACE || bytes[0] === 0) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  const graceMs = bytes.length < HEARTBEAT_BYTES_WITH_GRACE ? 0 : Math.min(GRACE_MS_MAX, view.getUint32(9, true));
+  const graceMs = Math.min(GRACE_MS_MAX, view.getUint32(9, true));
   return { electionMs: view.getUint32(1, true), tickMs: view.getUint32(5, true), graceMs };
 }
 
@@ -136,10 +130,7 @@ export class RemoteStores {
     this.#pdLinks.set(storeId, PD_LINKS[heartbeat[HEARTBEAT_BYTES_WITH_GRACE] ?? 0] ?? 'unknown');
     const times = decodeLivenessHeartbeat(heartbeat);
     const known = this.#known.get(storeId);
-    if (times === undefined) {
-      if (known?.kind !== 'release1') this.#learn(storeId, RELEASE1);
-      return;
-    }
+    if (times === undefined) return;
     const announced = known?.times;
     const isNews = announced?.electionMs !== times.electionMs || announced.tickMs !== times.tickMs;
     if (isNews || announced.graceMs !== times.graceMs || known?.kind !== 'current')
@@ -150,7 +141,7 @@ export class RemoteStores {
   described(storeId: number, kind: StoreKind): void {
     const known = this.#known.get(storeId);
     if (known !== undefined && known !== SILENT) return;
-    if (kind !== 'current') this.#learn(storeId, kind === 'tikv' ? TIKV : RELEASE1);
+    if (kind === 'tikv') this.#learn(storeId, TIKV);
   }
 
   #learn(storeId: number, store: OtherStore): void {

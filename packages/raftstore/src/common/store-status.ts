@@ -1,6 +1,6 @@
 /**
  * The part of a liveness heartbeat that tells other stores whether its sender can take leaders. It travels in
- * `end_key`, which releases before `SINCE.storeStatus` leave empty and ignore:
+ * `end_key`:
  *
  *   disk condition (1) | flags (1) | disk delay in ms (u32, little-endian)
  *   flags: 1 = stopping, 2 = the raft log is stalled, 4 = the receiver should not stop yet

@@ -178,9 +178,7 @@ function checkLocks(store: ReceivingStore, peer: Peer, entry: { data: Uint8Array
   if (!hasChecks(entry.data)) return true;
   try {
     const regionId = peer.region.id;
-    const answer = answerChecks(entry.data, (request) => store.observer.readIndex?.(regionId, request));
-    if (answer === undefined) return false;
-    entry.data = answer;
+    entry.data = answerChecks(entry.data, (request) => store.observer.readIndex?.(regionId, request));
     return true;
   } catch (error) {
     if (error instanceof DecodeError) return false;

@@ -217,7 +217,7 @@ export class Amnesia {
     return this.#positions.encode(storeId, this.#store.hibernation.incarnation, this.position);
   }
 
-  /** The announcement is in `startKey`, which releases before `SINCE.amnesia` ignore in a liveness heartbeat. */
+  /** The announcement is in the `startKey` of a liveness heartbeat. */
   onLivenessHeartbeat(from: number, { startKey }: RaftMessage, isResponse: boolean): void {
     const announcement = this.#positions.decode(from, startKey, this.#store.hibernation.incarnation);
     if (announcement === undefined) return;

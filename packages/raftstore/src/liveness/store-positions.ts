@@ -57,7 +57,7 @@ export class StorePositions {
     return new Uint8Array(view.buffer);
   }
 
-  /** Returns undefined for the liveness heartbeat of a release before `SINCE.amnesia`, or an invalid one. */
+  /** Returns undefined for an invalid announcement. */
   decode(from: number, bytes: Uint8Array, ownIncarnation: number): Announcement | undefined {
     this.#unheard.delete(from);
     const length = Math.min(bytes.length >> 3, FIXED_FIELDS + 2 * RUNS_KEPT);

@@ -8,7 +8,7 @@ import type { LockInfo } from '@tessera/proto/kvrpcpb';
 import { ReadIndexRequest, type ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
 import type { Raft, ReadState } from '@tessera/raft';
 import type { RegionError } from '@tessera/storage';
-import { encodeContext, encodeRelease1, isAnswerTo, isOfRelease1, locksIn, type Requester } from './read-context.ts';
+import { encodeContext, isAnswerTo, lockIn, type Requester } from './read-context.ts';
 import { shareChecks } from './shared-checks.ts';
 
 /** Called when the batch is in the engine, or with an error if the store stopped first. */
@@ -37,7 +37,7 @@ interface ReadRound {
   /** The term in which this peer led when the round started, or 0 if it was not the leader. */
   readonly ledTerm: number;
   reads: readonly PendingRead[];
-  /** The reads with a lock check. They share one, except in the layout that lists their checks in this order. */
+  /** The reads with a lock check. They share one. */
   readonly checked: readonly PendingRead[];
   index: number | undefined;
   ticks: number;
@@ -54,8 +54,6 @@ const READ_RETRY_TICKS = 4;
 const GATHER_MS = 5; // DRAWN: 50
 
 export class PeerReads {
-  /** Whether the leader runs a release before `SINCE.tikvReplication`, which uses a different context layout. */
-  asksRelease1 = false;
   readonly #asker: Requester;
   readonly #raft: Raft;
   readonly #waitingMax: number;
@@ -117,11 +115,6 @@ export class PeerReads {
     const reads = this.#waiting;
     this.#waiting = noItems();
     const checked = reads.filter(({ check }) => check !== undefined);
-    if (this.asksRelease1 && !this.#raft.isLeader) {
-      const checks = checked.map(({ check }) => ReadIndexRequest.encode(check ?? {}));
-      this.#ask(encodeRelease1(this.#asker.peerId, ++this.#roundNumber, checks), reads, checked, nowMs);
-      return;
-    }
     const plain = reads.filter(({ check }) => check === undefined);
     if (plain.length > 0) this.#ask(encodeContext(this.#asker, ++this.#roundNumber), plain, [], nowMs);
     for (const check of shareChecks(checked)) this.#askToCheck(check, check.reads, nowMs);
@@ -165,26 +158,24 @@ export class PeerReads {
 
   /** Returns false if the leader's response cannot be decoded. The request is then retried. */
   #takeLocked(round: ReadRound, context: Uint8Array): boolean {
-    let locks: ReadonlyMap<number, LockInfo>;
+    let lock: LockInfo | undefined;
     try {
-      locks = locksIn(context);
+      lock = lockIn(context);
     } catch (error) {
       if (error instanceof DecodeError) return false;
       throw error;
     }
-    if (locks.size > 0 && round.checked.length > 1 && !isOfRelease1(context)) {
+    if (lock === undefined) return true;
+    if (round.checked.length > 1) {
       // The response names only the first lock of a shared check, so each read needs a check of its own.
       probe('a shared ReadIndex met a lock');
       round.reads = [];
       for (const read of round.checked) this.#askToCheck(read.check ?? {}, [read], round.atMs);
       return true;
     }
-    for (const [number, lock] of locks) {
-      const read = round.checked[number];
-      if (read === undefined) continue;
-      round.reads = round.reads.filter((one) => one !== read);
-      this.#locked.push(() => read.locked(lock));
-    }
+    const [read, ...others] = round.reads;
+    round.reads = others;
+    this.#locked.push(() => read?.locked(lock));
     return true;
   }
 
@@ -217,16 +208,9 @@ export class PeerReads {
 
   /** Retries rounds that may have been lost. Returns true if reads have waited longer than `timeoutTicks`. */
   tick(silentTicks: number, timeoutTicks: number): boolean {
-    for (const round of [...this.#rounds]) {
+    for (const round of this.#rounds) {
       round.ticks++;
-      if (round.index !== undefined || round.ticks % READ_RETRY_TICKS !== 0) continue;
-      const isReadable = this.#raft.isLeader || isOfRelease1(round.context) === this.asksRelease1;
-      if (isReadable || round.checked.length === 0) this.#raft.readIndex(round.context);
-      else {
-        // The leader has changed, or its store now runs another release.
-        this.#rounds.splice(this.#rounds.indexOf(round), 1);
-        this.#waiting = [...round.reads, ...this.#waiting];
-      }
+      if (round.index === undefined && round.ticks % READ_RETRY_TICKS === 0) this.#raft.readIndex(round.context);
     }
     return (this.#rounds[0]?.ticks ?? 0) > timeoutTicks || (this.#waiting.length > 0 && silentTicks > timeoutTicks);
   }

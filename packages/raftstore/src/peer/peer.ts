@@ -297,7 +297,6 @@ export class Peer implements PeerState, Replica {
     this.raft.setElectionTicks(ticks, min, max);
     this.raft.setGraceTicks(Math.ceil(remoteStores.graceMs(this.#region) / this.#config.tickMs));
     this.#leaseMs = remoteStores.leaseMs(this.#region, this.#config.leaseMs);
-    this.reads.asksRelease1 = this.leader !== undefined && remoteStores.kindOf(this.leader.storeId) === 'release1';
   }
 
   // ---- lifecycle
@@ -854,7 +853,7 @@ export class Peer implements PeerState, Replica {
     this.storage.tick();
     this.raft.tick();
     if (this.#halted !== undefined || this.#integrity === 'awaiting-snapshot') {
-      this.raft.requestSnapshot(this.leader !== undefined && !this.reads.asksRelease1);
+      this.raft.requestSnapshot(this.leader !== undefined);
     }
     this.#silentTicks = this.raft.isLeader ? 0 : this.#silentTicks + 1;
     // A former leader that receives no messages cannot learn the outcome of its proposals. Their clients should retry

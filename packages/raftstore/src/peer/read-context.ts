@@ -9,21 +9,10 @@
  *   +---------+---------------------------------------------------+
  *
  * The UUID has the marker bits of version 4, but holds (store incarnation, peer id, counter) instead of random bits.
- *
- * A release before `SINCE.tikvReplication` sends and expects a different layout, in which one context holds the checks
- * of many reads:
- *
- *   +---------------+----------------------------------------------------+
- *   | peer, number  | 'r' | u32 length | raft_cmdpb.ReadIndexRequest     |  user keys
- *   | 2 x f64       | 'l' | u32 check    | u32 length | kvrpcpb.LockInfo |
- *   +---------------+----------------------------------------------------+
- *
- * The ninth byte distinguishes them. It is either the UUID's variant marker or the first byte of a small positive f64.
  */
-import { concatBytes, copyBytes } from '@tessera/base';
-import { decodeBytes, encodeBytes, findEncodedEnd } from '@tessera/codec';
+import { copyBytes } from '@tessera/base';
 import { Reader, Writer } from '@tessera/proto';
-import { KeyRange, LockInfo } from '@tessera/proto/kvrpcpb';
+import { LockInfo } from '@tessera/proto/kvrpcpb';
 import { ReadIndexRequest } from '@tessera/proto/raft_cmdpb';
 
 const ID_BYTES = 16;
@@ -58,10 +47,6 @@ function writeField(writer: Writer, flag: number, bytes: Uint8Array): void {
   writer.bytes(bytes);
 }
 
-export function isOfRelease1(context: Uint8Array): boolean {
-  return context.length >= ID_BYTES && (context[8] ?? 0) < 0x80;
-}
-
 /** A response starts with the same id as its request. */
 export function isAnswerTo(answer: Uint8Array, context: Uint8Array): boolean {
   if (answer.length < ID_BYTES || context.length < ID_BYTES) return false;
@@ -75,12 +60,8 @@ export function hasChecks(context: Uint8Array): boolean {
 
 type Check = (request: ReadIndexRequest) => LockInfo | undefined;
 
-/**
- * Runs the lock checks in `context` and returns the context for the response, or undefined if the input is malformed.
- * May throw DecodeError.
- */
-export function answerChecks(context: Uint8Array, check: Check): Uint8Array | undefined {
-  if (isOfRelease1(context)) return answerRelease1(context, check);
+/** Runs the lock checks in `context` and returns the context for the response. May throw DecodeError. */
+export function answerChecks(context: Uint8Array, check: Check): Uint8Array {
   const reader = new Reader(context, ID_BYTES);
   let answer = context.subarray(0, ID_BYTES);
   while (reader.position < reader.limit) {
@@ -99,84 +80,14 @@ export function answerChecks(context: Uint8Array, check: Check): Uint8Array | un
   return answer;
 }
 
-/**
- * Returns the locks in a response, by the number of their check. May throw DecodeError, and the read is then retried.
- */
-export function locksIn(context: Uint8Array): Map<number, LockInfo> {
-  if (isOfRelease1(context)) return locksOfRelease1(context);
-  const locks = new Map<number, LockInfo>();
+/** Returns the lock in a response, if it has one. May throw DecodeError, and the read is then retried. */
+export function lockIn(context: Uint8Array): LockInfo | undefined {
   const reader = new Reader(context, ID_BYTES);
   while (reader.position < reader.limit) {
     const flag = context[reader.position++];
     if (flag !== REQUEST && flag !== LOCK) break;
     const bytes = reader.bytes();
-    if (flag === LOCK) locks.set(0, LockInfo.decode(copyBytes(bytes)));
+    if (flag === LOCK) return LockInfo.decode(copyBytes(bytes));
   }
-  return locks;
-}
-
-// ---- the layout before `SINCE.tikvReplication`
-
-export function encodeRelease1(peerId: number, number: number, checks: readonly Uint8Array[]): Uint8Array {
-  const head = new Uint8Array(ID_BYTES);
-  const view = new DataView(head.buffer);
-  view.setFloat64(0, peerId);
-  view.setFloat64(8, number);
-  const questions = checks.map((check) => ReadIndexRequest.encode(withKeys(ReadIndexRequest.decode(check), userKey)));
-  return concatBytes(head, ...questions.flatMap((question) => [tagged(REQUEST, question.length), question]));
-}
-
-function tagged(tag: number, ...numbers: readonly number[]): Uint8Array {
-  const bytes = new Uint8Array(1 + 4 * numbers.length);
-  bytes[0] = tag;
-  const view = new DataView(bytes.buffer);
-  for (const [i, number] of numbers.entries()) view.setUint32(1 + 4 * i, number);
-  return bytes;
-}
-
-function withKeys(request: ReadIndexRequest, change: (key: Uint8Array) => Uint8Array): ReadIndexRequest {
-  const changed = new ReadIndexRequest();
-  changed.startTs = request.startTs;
-  changed.keyRanges = request.keyRanges.map(({ startKey, endKey }) => {
-    const range = new KeyRange();
-    range.startKey = startKey.length === 0 ? startKey : change(startKey);
-    range.endKey = endKey.length === 0 ? endKey : change(endKey);
-    return range;
-  });
-  return changed;
-}
-
-/** The bounds of Tessera's own reads are complete encoded keys. */
-function userKey(encoded: Uint8Array): Uint8Array {
-  return findEncodedEnd(encoded) < 0 ? encoded : decodeBytes(encoded);
-}
-
-function answerRelease1(context: Uint8Array, check: Check): Uint8Array | undefined {
-  const view = new DataView(context.buffer, context.byteOffset, context.length);
-  const parts = [context.subarray(0, ID_BYTES)];
-  let number = 0;
-  for (let at = ID_BYTES; at < context.length; number++) {
-    if (context[at] !== REQUEST || at + 5 > context.length) return undefined;
-    const end = at + 5 + view.getUint32(at + 1);
-    if (end > context.length) return undefined;
-    const lock = check(withKeys(ReadIndexRequest.decode(copyBytes(context.subarray(at + 5, end))), encodeBytes));
-    if (lock !== undefined) {
-      const bytes = LockInfo.encode(lock);
-      parts.push(tagged(LOCK, number, bytes.length), bytes);
-    }
-    at = end;
-  }
-  return concatBytes(...parts);
-}
-
-function locksOfRelease1(context: Uint8Array): Map<number, LockInfo> {
-  const locks = new Map<number, LockInfo>();
-  const view = new DataView(context.buffer, context.byteOffset, context.length);
-  for (let at = ID_BYTES; at + 9 <= context.length && context[at] === LOCK;) {
-    const end = at + 9 + view.getUint32(at + 5);
-    if (end > context.length) break;
-    locks.set(view.getUint32(at + 1), LockInfo.decode(copyBytes(context.subarray(at + 9, end))));
-    at = end;
-  }
-  return locks;
+  return undefined;
 }

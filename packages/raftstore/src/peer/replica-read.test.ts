@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_BYTES, fromUtf8, must, utf8 } from '@tessera/base';
-import { dataKey, encodeBytes, TS_MAX } from '@tessera/codec';
+import { dataKey, TS_MAX } from '@tessera/codec';
 import { CF } from '@tessera/engine';
 import { LockInfo } from '@tessera/proto/kvrpcpb';
-import { ReadIndexRequest, type ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
+import type { ReadIndexRequest, ReadIndexRequestInit } from '@tessera/proto/raft_cmdpb';
 import { MessageType } from '@tessera/raft';
 import type { RegionRejection, RegionSnapshot } from '@tessera/storage';
 import type { Observer } from '../common/ports.ts';
 import { TestStores } from '../testing/test-stores.ts';
 import type { Peer } from './peer.ts';
-import { answerChecks, encodeContext, encodeRelease1, isAnswerTo, isOfRelease1, locksIn } from './read-context.ts';
+import { answerChecks, encodeContext, isAnswerTo } from './read-context.ts';
 
 const range = (startKey: string, endKey: string) => ({ startKey: utf8(startKey), endKey: utf8(endKey) });
 
@@ -114,7 +114,7 @@ const TIKV_QUESTION = Uint8Array.from([
 ]);
 
 function answered(...given: Parameters<typeof answerChecks>): number[] {
-  return [...must(answerChecks(...given), 'an answer')];
+  return [...answerChecks(...given)];
 }
 
 test('read context: a request from a TiKV follower gets a response in TiKV layout', () => {
@@ -127,7 +127,6 @@ test('read context: a request from a TiKV follower gets a response in TiKV layou
     );
     return lock;
   };
-  assert.equal(isOfRelease1(TIKV_QUESTION), false);
   // 'l', two bytes: lock_version 5.
   assert.deepEqual(answered(TIKV_QUESTION, check), [...TIKV_UUID, 0x6c, 2, 0x10, 5]);
   assert.deepEqual(asked, ['7 a-b']);
@@ -149,39 +148,4 @@ test('read context: the id is a version 4 UUID that TiKV accepts and that matche
   for (const other of [encodeContext(asker, 10), encodeContext({ ...asker, incarnation: 5 }, 9), new Uint8Array(3)]) {
     assert.equal(isAnswerTo(other, context), false);
   }
-});
-
-test('read context: stores of release 0.1.0 get requests and responses in their own layout', () => {
-  const check = ReadIndexRequest.encode({
-    startTs: 7n,
-    keyRanges: [{ startKey: encodeBytes(utf8('a')), endKey: encodeBytes(utf8('b')) }],
-  });
-  const context = encodeRelease1(3, 9, [check, check]);
-  // Two numbers, then 'r', the length in four bytes and the request with keys as users write them.
-  assert.deepEqual(
-    [...context.subarray(0, 21)],
-    [0x40, 8, 0, 0, 0, 0, 0, 0, 0x40, 0x22, 0, 0, 0, 0, 0, 0, 0x72, 0, 0, 0, 10],
-  );
-  assert.deepEqual([...context.subarray(21, 31)], [...TIKV_QUESTION.subarray(18)]);
-  assert.equal(isOfRelease1(context), true);
-  const lock = Object.assign(new LockInfo(), { key: utf8('k') });
-  const starts: Uint8Array[] = [];
-  const answer = must(
-    answerChecks(context, ({ keyRanges }) => {
-      starts.push(must(keyRanges[0], 'a range').startKey);
-      return starts.length === 2 ? lock : undefined;
-    }),
-    'an answer',
-  );
-  assert.deepEqual(starts, [encodeBytes(utf8('a')), encodeBytes(utf8('a'))]);
-  assert.deepEqual([...locksIn(answer).keys()], [1]);
-  for (let length = 17; length < 31; length++) {
-    assert.equal(
-      answerChecks(context.subarray(0, length), () => undefined),
-      undefined,
-      `${length} bytes`,
-    );
-  }
-  assert.equal(locksIn(answer.subarray(0, answer.length - 1)).size, 0);
-  assert.equal(locksIn(context).size, 0);
 });

@@ -19,7 +19,7 @@ import { type Peer as MetaPeer, PeerRole, type Region } from '@tessera/proto/met
 import type * as pdpb from '@tessera/proto/pdpb';
 import { AdminCmdType, AdminRequest, RaftCmdRequest } from '@tessera/proto/raft_cmdpb';
 import { hasQuorumWithout } from '@tessera/raft';
-import { encodeChange, memberRules } from '../admin/admin-check.ts';
+import { encodeChange } from '../admin/admin-check.ts';
 import type { ReportingStore } from '../admin/region-stats.ts';
 import type { ApplyQueue } from '../apply/apply-queue.ts';
 import type { PeerLifecycle } from '../lifecycle/peer-lifecycle.ts';
@@ -185,11 +185,7 @@ export class Recovery {
             error: error.message,
           });
       };
-      peer.proposeConfChange(
-        encodeChange(peer, request, memberRules(this.#store, peer)),
-        { written },
-        this.#store.nowMs(),
-      );
+      peer.proposeConfChange(encodeChange(peer, request), { written }, this.#store.nowMs());
       this.#store.activate(peer);
       return false;
     };

@@ -1,6 +1,6 @@
 /**
  * What the raft log stores about lost entries. The records are the states of pseudo-regions, so they become durable in
- * order with the votes and entries around them, and releases before `SINCE.amnesia` ignore them.
+ * order with the votes and entries around them.
  *
  *   0                    the store record, as JSON
  *   2^50 + region id     exists while the region's peer has amnesia: an eraftpb.Message with `commit` and `entries`, in

@@ -55,7 +55,7 @@ function text(result: Region | string): string {
 
 test('members: a joint swap goes through incoming and demoting voters and back, each change counted', () => {
   const learner = region('', '', [PeerRole.Voter, PeerRole.Voter, PeerRole.Voter, PeerRole.Learner]);
-  const joint = changeMembers(learner, [change(AddNode, 14, 4), change(AddLearnerNode, 13, 3)], 'release1');
+  const joint = changeMembers(learner, [change(AddNode, 14, 4), change(AddLearnerNode, 13, 3)], 'appending');
   assert.ok(typeof joint !== 'string');
   assert.equal(text(joint), '7.7 11:0 12:0 14:2 13:3');
   const state = confStateOf(joint);
@@ -67,8 +67,8 @@ test('members: a joint swap goes through incoming and demoting voters and back, 
     ],
   );
   assert.deepEqual([state.learners, state.learnersNext], [[], [13]]);
-  assert.equal(text(changeMembers(joint, [], 'release1')), '9.7 11:0 12:0 14:0 13:1');
-  assert.equal(text(changeMembers(joint, [change(RemoveNode, 11, 1)], 'release1')), 'the region is in joint state');
+  assert.equal(text(changeMembers(joint, [], 'appending')), '9.7 11:0 12:0 14:0 13:1');
+  assert.equal(text(changeMembers(joint, [change(RemoveNode, 11, 1)], 'appending')), 'the region is in joint state');
 });
 
 test('members: under TiKV rules a member keeps its position, which determines the peer ids of a split', () => {
@@ -86,7 +86,7 @@ test('members: under TiKV rules a member keeps its position, which determines th
 });
 
 test('members: an invalid change is rejected with its reason', () => {
-  const refused = (...changes: ChangePeerRequest[]): string => text(changeMembers(region(), changes, 'release1'));
+  const refused = (...changes: ChangePeerRequest[]): string => text(changeMembers(region(), changes, 'appending'));
   assert.equal(refused(), 'the region is not in joint state');
   assert.equal(refused(change(AddNode, 11, 1)), 'the peer is already a voter');
   assert.equal(refused(change(AddNode, 99, 1)), 'store 1 has peer 11');
@@ -95,7 +95,7 @@ test('members: an invalid change is rejected with its reason', () => {
   assert.equal(refused(change(AddNode, 98, 8), change(RemoveNode, 98, 8)), 'peer 98 is changed twice');
   assert.equal(refused(change(77, 98, 8)), 'unknown change type');
   assert.match(
-    text(changeMembers(region('', '', [PeerRole.Voter]), [change(RemoveNode, 11, 1)], 'release1')),
+    text(changeMembers(region('', '', [PeerRole.Voter]), [change(RemoveNode, 11, 1)], 'appending')),
     /needs a voter/,
   );
 });

@@ -145,22 +145,20 @@ export function toConfChange(changes: readonly ChangePeerRequest[], context: Uin
  * peer ids in the order of `Region.peers`.
  *
  *   tikv      A peer keeps its position when its role changes. A removal must match the peer exactly.
- *   release1  A peer whose role changes moves to the end, as in a release before `SINCE.tikvReplication`.
+ *   appending A peer whose role changes moves to the end. Only the replay of old log entries uses these rules.
  */
-export type MemberRules = 'tikv' | 'release1';
+export type MemberRules = 'tikv' | 'appending';
 
-/**
- * TiKV includes the proposing peer in the header of admin commands. A release before `SINCE.tikvReplication` did not.
- */
+/** The header of a membership change names its proposer, except in entries from before `SINCE.memberRules`. */
 export function rulesOf(header: RaftRequestHeader | undefined): MemberRules {
-  return header?.peer === undefined ? 'release1' : 'tikv';
+  return header?.peer === undefined ? 'appending' : 'tikv';
 }
 
 /** Returns the region after the changes, or the reason why they are invalid (TiKV's `exec_change_peer_v2`). */
 export function changeMembers(
   region: Region,
   changes: readonly ChangePeerRequest[],
-  rules: MemberRules,
+  rules: MemberRules = 'tikv',
 ): Region | string {
   const next = changes.length === 0 ? leaveJoint(region) : changeRoles(region, changes, rules);
   if (typeof next === 'string') return next;

@@ -10,7 +10,7 @@ import { ExtraMessage, ExtraMessageType, RaftMessage, RaftSnapshotData } from '@
 import { createUninitialized, receiveMessages } from '../inbound/receive.ts';
 import { newEpoch, newPeer, newRegion } from '../region/region.ts';
 import { TestStores } from '../testing/test-stores.ts';
-import { encodeSnapshotData, type SnapshotFile, type SnapshotFormat, snapshotFiles } from './snapshot.ts';
+import { encodeSnapshotData, type SnapshotFile, snapshotFiles } from './snapshot.ts';
 import { generateSnapshot, readChunks } from './snapshot-generator.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
 
@@ -19,7 +19,7 @@ const KEY = { regionId: 1, term: 6, index: 9 };
 
 type Row = readonly [cf: ColumnFamily, key: string, value: string];
 
-async function generate(env: MemoryEnv, rows: readonly Row[], format: SnapshotFormat): Promise<SnapshotFile[]> {
+async function generate(env: MemoryEnv, rows: readonly Row[]): Promise<SnapshotFile[]> {
   const engine = new MemoryEngine();
   const batch = new WriteBatch();
   for (const [cf, key, value] of rows) batch.put(cf, dataKey(utf8(key)), utf8(value));
@@ -30,19 +30,17 @@ async function generate(env: MemoryEnv, rows: readonly Row[], format: SnapshotFo
     disk: env.disk,
     tasks: env.tasks,
     directory: '/snap',
-    format,
     tableBytes: 1 << 20,
     stopped: () => false,
     throttle: async () => {},
   };
-  return must(await generateSnapshot(context, snapshot, REGION, `gen_1_6_9_${format}`), 'files');
+  return must(await generateSnapshot(context, snapshot, REGION, 'gen_1_6_9_1'), 'files');
 }
 
 async function receive(
   env: MemoryEnv,
   data: Uint8Array,
   chunks: readonly Uint8Array[],
-  format: SnapshotFormat,
   ingestBytesMin = 1 << 20,
 ): Promise<SnapshotReceiver> {
   const receiver = new SnapshotReceiver({
@@ -52,7 +50,6 @@ async function receive(
     region: REGION,
     key: KEY,
     ingestBytesMin,
-    format,
     files: snapshotFiles(RaftSnapshotData.decode(data), KEY, '/snap', 'rev_1_6_9_1'),
     stopped: () => false,
     ended: () => {},
@@ -88,7 +85,7 @@ const ROWS: readonly Row[] = [
 
 test('snapshot format: a snapshot for TiKV has its checksums, its plain lock file and the properties that RocksDB requires', async () => {
   const env = await newEnv();
-  const files = await generate(env, ROWS, 'tikv');
+  const files = await generate(env, ROWS);
   assert.deepEqual(
     files.map(({ cf }) => CF_NAMES[cf]),
     ['default', 'lock', 'write'],
@@ -116,34 +113,30 @@ test('snapshot format: a snapshot for TiKV has its checksums, its plain lock fil
   assert.ok(table.includes(Buffer.concat([Buffer.from('tikv.range_index'), index])));
 });
 
-test('snapshot format: empty column families are listed for TiKV but not for release 0.1.0', async () => {
-  const env = await newEnv();
-  const described = async (format: SnapshotFormat): Promise<unknown> => {
-    const files = await generate(env, ROWS.slice(0, 1), format);
-    const data = RaftSnapshotData.decode(encodeSnapshotData(REGION, files, format));
-    return data.meta?.cfFiles.map(({ cf, size, checksum }) => [cf, size > 0, checksum > 0]);
-  };
-  const [table, empty] = [
-    ['default', true, true],
-    [false, false],
-  ];
-  assert.deepEqual(await described('tikv'), [table, ['lock', ...empty], ['write', ...empty]]);
-  assert.deepEqual(await described('release1'), [table]);
+test('snapshot format: empty column families are listed', async () => {
+  const files = await generate(await newEnv(), ROWS.slice(0, 1));
+  const data = RaftSnapshotData.decode(encodeSnapshotData(REGION, files));
+  assert.deepEqual(
+    data.meta?.cfFiles.map(({ cf, size, checksum }) => [cf, size > 0, checksum > 0]),
+    [
+      ['default', true, true],
+      ['lock', false, false],
+      ['write', false, false],
+    ],
+  );
 });
 
-test('snapshot format: all rows arrive in either format, from memory and from files', async () => {
-  for (const format of ['tikv', 'release1'] as const) {
-    const env = await newEnv();
-    const files = await generate(env, ROWS, format);
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of readChunks(env.disk, files, 50)) chunks.push(chunk.slice());
-    const data = encodeSnapshotData(REGION, files, format);
-    assert.deepEqual(rowsOf(await receive(env, data, chunks, format)), ROWS);
-    const large = await receive(env, data, chunks, format, 0);
-    assert.equal(large.data, undefined);
-    assert.equal(large.files.length, 3);
-    for (const { path, sizeBytes } of large.files) assert.equal((await env.disk.stat(path))?.sizeBytes, sizeBytes);
-  }
+test('snapshot format: all rows arrive, from memory and from files', async () => {
+  const env = await newEnv();
+  const files = await generate(env, ROWS);
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of readChunks(env.disk, files, 50)) chunks.push(chunk.slice());
+  const data = encodeSnapshotData(REGION, files);
+  assert.deepEqual(rowsOf(await receive(env, data, chunks)), ROWS);
+  const large = await receive(env, data, chunks, 0);
+  assert.equal(large.data, undefined);
+  assert.equal(large.files.length, 3);
+  for (const { path, sizeBytes } of large.files) assert.equal((await env.disk.stat(path))?.sizeBytes, sizeBytes);
 });
 
 /**
@@ -180,7 +173,7 @@ test('snapshot format: files in TiKV layout are accepted', async () => {
       ],
     },
   });
-  const receiver = await receive(await newEnv(), data, [concatBytes(locks, table)], 'tikv');
+  const receiver = await receive(await newEnv(), data, [concatBytes(locks, table)]);
   const written = Array.from({ length: 40 }, (_, i): Row => [CF.write, `k${String(i).padStart(5, '0')}`, `value ${i}`]);
   assert.deepEqual(rowsOf(receiver), [[CF.lock, 'c', 'v'], ...written]);
 });
@@ -198,7 +191,7 @@ test('snapshot format: a malformed lock file is rejected even with a valid check
   ];
   const take = async (bytes: Uint8Array): Promise<SnapshotReceiver> => {
     const files = [{ cf: CF.lock, path: '', sizeBytes: bytes.length, checksum: crc32(bytes) }];
-    return receive(await newEnv(), encodeSnapshotData(REGION, files, 'tikv'), [bytes.slice()], 'tikv');
+    return receive(await newEnv(), encodeSnapshotData(REGION, files), [bytes.slice()]);
   };
   assert.deepEqual(rowsOf(await take(good)), [[CF.lock, 'c', 'v']]);
   for (const bytes of broken) await assert.rejects(take(bytes), /not a valid plain key-value file/);

@@ -19,7 +19,7 @@ import type { Disk, Tasks } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { DATA_FAMILIES } from '@tessera/storage';
 import { PlainRowsWriter } from './plain-rows.ts';
-import { removeFiles, type SnapshotFile, type SnapshotFormat, tableName } from './snapshot.ts';
+import { removeFiles, type SnapshotFile, tableName } from './snapshot.ts';
 
 /** The number of keys to read before yielding. This takes less than a millisecond. */
 const PAGE_ROWS = 512; // DRAWN: 4
@@ -32,7 +32,6 @@ export interface GeneratorContext {
   readonly disk: Disk;
   readonly tasks: Tasks;
   readonly directory: string;
-  readonly format: SnapshotFormat;
   /** The size at which a new SST file is started. */
   readonly tableBytes: number;
   readonly stopped: () => boolean;
@@ -110,14 +109,14 @@ class Generation {
 
   /** TiKV reads only one file for the lock column family. */
   get #isPlain(): boolean {
-    return this.#context.format === 'tikv' && this.#cf === CF.lock;
+    return this.#cf === CF.lock;
   }
 
   async #add(batch: WriteBatch): Promise<void> {
-    const { disk, directory, format } = this.#context;
+    const { disk, directory } = this.#context;
     if (this.#writer === undefined) {
       const path = `${directory}/${tableName(this.#name, this.#cf, this.files.length)}`;
-      const options = format === 'tikv' ? { forRocksDb: true, collectors: [new RangeIndex()] } : {};
+      const options = { forRocksDb: true, collectors: [new RangeIndex()] };
       this.#writer = this.#isPlain
         ? await PlainRowsWriter.create(disk, path)
         : await ExternalTableWriter.create(disk, path, this.#cf, options);

@@ -2,18 +2,17 @@
  * Writes an incoming snapshot stream to files, and verifies their sizes and checksums. The snapshot is usable only
  * after `finish` resolves. After any earlier failure, the sender generates a new one.
  */
-import { assert, compareBytes, crc32, crc32c, ignoreFault } from '@tessera/base';
+import { assert, compareBytes, crc32, ignoreFault } from '@tessera/base';
 import { dataEndKey, dataKey } from '@tessera/codec';
 import { CF, EngineError, externalTableBounds, readExternalTable, WriteBatch } from '@tessera/engine';
 import { type Disk, DiskError, type DiskFile, makeDurableDirectory } from '@tessera/env';
 import type { Region } from '@tessera/proto/metapb';
 import { plainRowsToTable } from './plain-rows.ts';
 import {
-  encodeSnapshotData,
+  encodeReceivedFiles,
   metaName,
   removeFiles,
   type SnapshotFile,
-  type SnapshotFormat,
   type SnapshotKey,
   sealSnapshotData,
   snapshotError,
@@ -27,7 +26,6 @@ export interface ReceiverOptions {
   readonly region: Region;
   readonly key: SnapshotKey;
   readonly files: readonly SnapshotFile[];
-  readonly format: SnapshotFormat;
   /** A smaller snapshot is loaded into memory and written in one batch. */
   readonly ingestBytesMin: number;
   /** Whether the store has stopped. Another store may then be using the directory. */
@@ -137,8 +135,7 @@ export class SnapshotReceiver {
       this.#file ??= await this.#options.disk.open(expected.path, 'create');
       const part = bytes.subarray(taken, taken + expected.sizeBytes - this.#position);
       await this.#file.write(part, this.#position);
-      this.#checksum =
-        this.#options.format === 'tikv' ? crc32(part, this.#checksum) : crc32c(part, 0, part.length, this.#checksum);
+      this.#checksum = crc32(part, this.#checksum);
       this.#position += part.length;
       taken += part.length;
       if (this.#position === expected.sizeBytes) await this.#endFile(this.#file, expected);
@@ -163,7 +160,7 @@ export class SnapshotReceiver {
   async #finish(): Promise<void> {
     const { disk } = this.#options;
     if (this.#at !== this.files.length) throw this.#error('bytes are missing');
-    if (this.#options.format === 'tikv') await this.#convertLocks();
+    await this.#convertLocks();
     const lower = dataKey(this.region.startKey);
     const upper = dataEndKey(this.region.endKey);
     for (const file of this.files) {
@@ -204,7 +201,7 @@ export class SnapshotReceiver {
     const { disk, directory } = this.#options;
     const meta = await disk.open(this.metaPath, 'create');
     try {
-      await meta.write(sealSnapshotData(encodeSnapshotData(this.region, this.files, 'release1')), 0);
+      await meta.write(sealSnapshotData(encodeReceivedFiles(this.region, this.files)), 0);
       await meta.sync();
     } finally {
       await meta.close();

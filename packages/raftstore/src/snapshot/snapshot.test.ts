@@ -16,7 +16,6 @@ import {
   readSnapshotMeta,
   SnapshotError,
   type SnapshotFile,
-  type SnapshotFormat,
   sealSnapshotData,
   snapshotFiles,
 } from './snapshot.ts';
@@ -31,15 +30,9 @@ interface Made {
   readonly env: MemoryEnv;
   readonly files: readonly SnapshotFile[];
   readonly chunks: readonly Uint8Array[];
-  readonly format: SnapshotFormat;
 }
 
-async function make(
-  keys: readonly string[],
-  tableBytes = 1 << 20,
-  chunkBytes = 40,
-  format: SnapshotFormat = 'tikv',
-): Promise<Made> {
+async function make(keys: readonly string[], tableBytes = 1 << 20, chunkBytes = 40): Promise<Made> {
   const env = createMemoryEnv({ seed: 1 });
   await env.disk.makeDirectory('/snap');
   const engine = new MemoryEngine();
@@ -56,7 +49,6 @@ async function make(
     disk,
     tasks,
     directory: '/snap',
-    format,
     tableBytes,
     stopped: () => false,
     throttle: async () => {},
@@ -64,13 +56,13 @@ async function make(
   const files = (await generateSnapshot(context, snapshot, REGION, 'gen_1_6_9_0')) ?? assert.fail();
   const chunks: Uint8Array[] = [];
   for await (const chunk of readChunks(disk, files, chunkBytes)) chunks.push(chunk);
-  return { env, files, chunks, format };
+  return { env, files, chunks };
 }
 
 let n = 1;
 
-function receiver({ env, files, format }: Made, ingestBytesMin = 0, region = REGION): SnapshotReceiver {
-  const data = RaftSnapshotData.decode(encodeSnapshotData(region, files, format));
+function receiver({ env, files }: Made, ingestBytesMin = 0, region = REGION): SnapshotReceiver {
+  const data = RaftSnapshotData.decode(encodeSnapshotData(region, files));
   const name = `rev_1_6_9_${n++}`;
   return new SnapshotReceiver({
     disk: env.disk,
@@ -79,7 +71,6 @@ function receiver({ env, files, format }: Made, ingestBytesMin = 0, region = REG
     region,
     key: KEY,
     ingestBytesMin,
-    format,
     files: snapshotFiles(data, KEY, '/snap', name),
     stopped: () => false,
     ended: () => {},
@@ -235,7 +226,6 @@ function snapshotsOf({ env }: Made): Snapshots {
     transport,
     memory: new MemoryBudget(env).share('snapshots'),
     directory: '/snap',
-    formatOf: () => 'tikv',
   });
 }
 
@@ -262,7 +252,7 @@ test('snapshot: the idle timeout counts the time without data from the sender, a
   const made = await make(['b', 'c', 'd'], 1 << 20, 1 << 20);
   const disk = new GatedDisk(made.env.disk, 'open');
   const snapshots = snapshotsOf(made);
-  const data = RaftSnapshotData.decode(encodeSnapshotData(REGION, made.files, made.format));
+  const data = RaftSnapshotData.decode(encodeSnapshotData(REGION, made.files));
   const passTimeout = async (): Promise<void> => {
     await settle();
     for (let tick = 0; tick <= DEFAULT_RAFTSTORE_CONFIG.snapshotIdleTicks; tick++) snapshots.tick();
@@ -288,7 +278,7 @@ test('snapshot: shutdown waits for a chunk on a slow disk, closes its file and o
     const made = await make(['b', 'c', 'd'], 1 << 20, 1 << 20);
     const disk = new GatedDisk(made.env.disk, at);
     const snapshots = snapshotsOf(made);
-    const data = RaftSnapshotData.decode(encodeSnapshotData(REGION, made.files, made.format));
+    const data = RaftSnapshotData.decode(encodeSnapshotData(REGION, made.files));
     const taker = snapshots.receiver(headOf(), REGION, data);
     await settle();
     disk.hold();
@@ -317,7 +307,7 @@ test('snapshot: shutdown waits for a chunk on a slow disk, closes its file and o
 test('snapshot: an invalid header is rejected', async () => {
   const { files } = await make(['b']);
   const parse = (change: (data: RaftSnapshotData) => void): unknown => {
-    const data = RaftSnapshotData.decode(encodeSnapshotData(REGION, files, 'tikv'));
+    const data = RaftSnapshotData.decode(encodeSnapshotData(REGION, files));
     change(data);
     return snapshotFiles(data, KEY, '/snap', 'rev_1_6_9_1');
   };
@@ -331,7 +321,7 @@ test('snapshot: an invalid header is rejected', async () => {
 
 test('snapshot: malicious metadata with a valid checksum is rejected or refers only to files in the directory', async () => {
   const { env, files } = await make(['b', 'c']);
-  const good = encodeSnapshotData(REGION, files, 'tikv');
+  const good = encodeSnapshotData(REGION, files);
   const random = new Prng(1);
   let refused = 0;
   for (let round = 0; round < 3000; round++) {

@@ -26,13 +26,6 @@ const SNAPSHOT_VERSION = 2;
 /** More files than any region needs, since each holds `max-snapshot-file-raw-size` bytes. */
 const FILES_MAX = 4096;
 
-/**
- * `tikv`: checksums are CRC32, locks are a plain list (`plain-rows.ts`), and empty column families have size 0.
- * `release1` (a release before `SINCE.tikvReplication`): checksums are CRC32C, locks are an SST file, and empty column
- * families are omitted.
- */
-export type SnapshotFormat = 'tikv' | 'release1';
-
 export class SnapshotError extends TesseraError {
   override name = 'SnapshotError';
 }
@@ -45,7 +38,7 @@ export interface SnapshotFile {
   readonly cf: ColumnFamily;
   readonly path: string;
   readonly sizeBytes: number;
-  /** The checksum of the whole file. `SnapshotFormat` determines the algorithm. */
+  /** The CRC-32 of the whole file as it was sent. */
   readonly checksum: number;
 }
 
@@ -80,27 +73,26 @@ export function parseSnapshotName(
   return { key, n: Number(n), name, isMeta: meta !== undefined };
 }
 
-export function encodeSnapshotData(
-  region: Region,
-  files: readonly SnapshotFile[],
-  format: SnapshotFormat,
-  seconds = 0,
-): Uint8Array {
-  const described = files.map(({ cf, sizeBytes: size, checksum }) => ({ cf: CF_NAMES[cf], size, checksum }));
-  const empty = { size: 0, checksum: 0 };
+const describe = ({ cf, sizeBytes: size, checksum }: SnapshotFile) => ({ cf: CF_NAMES[cf], size, checksum });
+
+function encodeFiles(region: Region, cfFiles: ReturnType<typeof describe>[], generateDurationSec = 0): Uint8Array {
+  const fileSize = cfFiles.reduce((sum, { size }) => sum + size, 0);
+  const meta = { cfFiles, generateDurationSec };
+  return RaftSnapshotData.encode({ region, version: SNAPSHOT_VERSION, fileSize, meta });
+}
+
+/** Returns the metadata that is sent. TiKV needs an entry for each column family, so an empty one has the size 0. */
+export function encodeSnapshotData(region: Region, files: readonly SnapshotFile[], seconds = 0): Uint8Array {
   const all = DATA_FAMILIES.flatMap((cf) => {
-    const own = described.filter((one) => one.cf === CF_NAMES[cf]);
-    return own.length > 0 ? own : [{ cf: CF_NAMES[cf], ...empty }];
+    const own = files.filter((one) => one.cf === cf);
+    return own.length > 0 ? own.map(describe) : [{ cf: CF_NAMES[cf], size: 0, checksum: 0 }];
   });
-  return RaftSnapshotData.encode({
-    region,
-    version: SNAPSHOT_VERSION,
-    fileSize: files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
-    meta: {
-      cfFiles: format === 'tikv' ? all : described,
-      generateDurationSec: seconds,
-    },
-  });
+  return encodeFiles(region, all, seconds);
+}
+
+/** Returns the metadata of received files, in the order of their names. */
+export function encodeReceivedFiles(region: Region, files: readonly SnapshotFile[]): Uint8Array {
+  return encodeFiles(region, files.map(describe));
 }
 
 /**

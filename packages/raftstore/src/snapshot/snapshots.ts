@@ -25,7 +25,6 @@ import {
   readSnapshotMeta,
   removeFiles,
   type SnapshotFile,
-  type SnapshotFormat,
   type SnapshotKey,
   snapshotFiles,
   snapshotName,
@@ -77,8 +76,6 @@ export interface SnapshotsOptions {
   readonly transport: Transport;
   readonly memory: MemoryShare;
   readonly directory: string;
-  /** Returns the format that the given store sends and accepts. */
-  readonly formatOf: (storeId: number) => SnapshotFormat;
 }
 
 export class Snapshots {
@@ -229,8 +226,7 @@ export class Snapshots {
       done(delivered);
     };
     const reportOutcome = (delivered: boolean): void => env.tasks.defer(() => ended(delivered));
-    const format = this.#options.formatOf(storeId);
-    const generated = this.#generate(outgoing, name, format);
+    const generated = this.#generate(outgoing, name);
     this.underWay.add(generated);
     generated.then(
       (files) => {
@@ -241,7 +237,6 @@ export class Snapshots {
         must(head.message?.snapshot, 'a message of a snapshot').data = encodeSnapshotData(
           outgoing.region,
           files,
-          format,
           seconds,
         );
         outgoing.chunks = this.#chunks(files);
@@ -265,7 +260,7 @@ export class Snapshots {
   }
 
   /** The engine snapshot pins disk space, so it is released as soon as the files are written. */
-  async #generate(outgoing: Outgoing, name: string, format: SnapshotFormat): Promise<SnapshotFile[] | undefined> {
+  async #generate(outgoing: Outgoing, name: string): Promise<SnapshotFile[] | undefined> {
     const { data, region } = outgoing;
     const { env, engine, config, directory } = this.#options;
     const { disk, tasks } = env;
@@ -277,7 +272,6 @@ export class Snapshots {
       disk,
       tasks,
       directory,
-      format,
       tableBytes: config.snapshotTableBytes,
       stopped: () => this.#closed,
       throttle: (bytes: number) => this.#writeLimiter.take(bytes),
@@ -318,7 +312,6 @@ export class Snapshots {
       region,
       key,
       files: snapshotFiles(data, key, directory, name),
-      format: this.#options.formatOf(head.fromPeer?.storeId ?? 0),
       ingestBytesMin: config.snapshotIngestBytesMin,
       stopped: () => this.#closed,
       ended: (ended) => this.#receivers.delete(ended),

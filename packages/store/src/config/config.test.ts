@@ -173,15 +173,7 @@ test('config: an ignored key is an unkept promise only if its value promises som
   assert.deepEqual(unkept('rocksdb = { wal-dir = "", wal-size-limit = "0KB", rate-limiter-mode = "write-only" }'), []);
   assert.deepEqual(unkept('server.end-point-recursion-limit = 1000'), []);
   assert.deepEqual(unkept('server.end-point-recursion-limit = 10'), ['server.end-point-recursion-limit']);
-  assert.deepEqual(unkept('security.cert-allowed-san = ["db.example"]'), ['security.cert-allowed-san']);
-});
-
-test('config: an invalid value of a key that used to be ignored is reported, and the default applies', () => {
-  const config = parseStoreConfig('log.file.max-size = "big"');
-  assert.equal(config['log.file.max-size'], 300);
-  assert.deepEqual(config.unkeptPromises, [
-    { key: 'log.file.max-size', reason: 'The value must be a whole number, got "big".' },
-  ]);
+  assert.throws(() => unkept('security.cert-allowed-san = ["db.example"]'), /cert-allowed-san: has no effect without/);
 });
 
 test('config: no key is both applied and classified as ignored', () => {

@@ -99,7 +99,6 @@ export function parseStoreConfig(
 function configOf(document: TomlTable, changes: Readonly<Record<string, unknown>>, memoryBytes?: number): StoreConfig {
   const values: Record<string, unknown> = {};
   const ignored = new Map<string, unknown>();
-  const unkept: UnkeptPromise[] = [];
   const replaced: UnkeptPromise[] = [];
   for (const [path, value] of [...CONFIG.leaves(document), ...Object.entries(changes)]) {
     if (!CONFIG.has(path)) {
@@ -107,21 +106,13 @@ function configOf(document: TomlTable, changes: Readonly<Record<string, unknown>
       ignored.set(path, value);
       continue;
     }
-    try {
-      values[path] = CONFIG.read(path, value, memoryBytes, replaced);
-    } catch (error) {
-      if (!(error instanceof ConfigError) || CONFIG.item(path).wasIgnored !== true) throw error;
-      unkept.push({ key: path, reason: `The value ${error.message.slice(path.length + 2)}.` });
-    }
+    values[path] = CONFIG.read(path, value, memoryBytes, replaced);
   }
   const configuredKeys = Object.keys(values).sort();
   replaced.push(...orderLimits(values));
   const given = { ...regionLimits(values), ...(values as Partial<StoreConfig>) };
-  if ((given['security.cert-allowed-san']?.length ?? 0) > 0 && (given['security.cert-path'] ?? '') === '') {
-    unkept.push({ key: 'security.cert-allowed-san', reason: 'TLS is off; set ca-path, cert-path and key-path.' });
-  }
-  const ignoredKeys = [...ignored.keys(), ...unkept.map(({ key }) => key)];
-  unkept.push(...replaced, ...unkeptPromises('store', ignored));
+  const ignoredKeys = [...ignored.keys()];
+  const unkept = [...replaced, ...unkeptPromises('store', ignored)];
   return checkStoreConfig(defaultStoreConfig({ ...given, ignoredKeys, unkeptPromises: unkept, configuredKeys }));
 }
 
@@ -243,8 +234,9 @@ export function checkStoreConfig(config: StoreConfig): StoreConfig {
     const missing = tls.find((key) => config[key] === '');
     throw new ConfigError(`${missing}: ca, cert and private key should be all configured.`);
   }
-  if (config['security.cert-allowed-cn'].length > 0 && given.length === 0) {
-    throw new ConfigError('security.cert-allowed-cn: has no effect without ca-path, cert-path and key-path');
+  for (const key of ['security.cert-allowed-cn', 'security.cert-allowed-san'] as const) {
+    if (config[key].length > 0 && given.length === 0)
+      throw new ConfigError(`${key}: has no effect without ca-path, cert-path and key-path`);
   }
   const hasNames = config['security.cluster-cn'].length > 0;
   if (hasNames && given.length === 0) {

@@ -2,10 +2,7 @@
 import type { ConfigItem } from '@tessera/base/config';
 import * as items from '@tessera/base/config';
 
-type Extra = Pick<
-  ConfigItem<never>,
-  'min' | 'max' | 'orZero' | 'oneOf' | 'spellings' | 'ofMemory' | 'online' | 'bare' | 'wasIgnored'
->;
+type Extra = Pick<ConfigItem<never>, 'min' | 'max' | 'orZero' | 'oneOf' | 'spellings' | 'ofMemory' | 'online' | 'bare'>;
 
 /** Makes the description a required argument. */
 function described<T>(make: (value: T, extra: { about: string } & Extra) => ConfigItem<T>) {
@@ -27,4 +24,3 @@ export const HOUR = 60 * MINUTE;
 export const KIB = 1 << 10;
 export const MIB = 1 << 20;
 export const ONLINE = { online: true } as const;
-export const WAS_IGNORED = { wasIgnored: true } as const;

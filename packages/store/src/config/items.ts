@@ -22,7 +22,6 @@ import {
   SECOND,
   size,
   text,
-  WAS_IGNORED,
 } from './item-kinds.ts';
 import { LOG_ITEMS } from './log-items.ts';
 import { METERING_ITEMS } from './metering-items.ts';
@@ -39,7 +38,6 @@ const dynamicLevelBytes = (family: string) =>
   flag(
     true,
     `Derive the level sizes of the ${family} column family from the size of its last level, which bounds space amplification.`,
-    WAS_IGNORED,
   );
 
 export const ITEMS = {
@@ -123,12 +121,12 @@ export const ITEMS = {
   'rocksdb.defaultcf.max-bytes-for-level-base': size(
     256 * MIB,
     'Target size of the level into which level 0 is compacted. It applies to all column families.',
-    { min: MIB, ...WAS_IGNORED, ...ONLINE },
+    { min: MIB, ...ONLINE },
   ),
   'rocksdb.defaultcf.target-file-size-base': size(
     8 * MIB,
     'Target size of the SST files that compactions write. It applies to all column families.',
-    { min: 64 * KIB, max: 1024 * MIB, ...WAS_IGNORED, ...ONLINE },
+    { min: 64 * KIB, max: 1024 * MIB, ...ONLINE },
   ),
   'rocksdb.defaultcf.dynamic-level-bytes': dynamicLevelBytes('default'),
   'rocksdb.writecf.dynamic-level-bytes': dynamicLevelBytes('write'),
@@ -189,7 +187,7 @@ export const ITEMS = {
   'rocksdb.max-background-jobs': integer(
     0,
     'Maximum number of flushes and compactions that run at the same time. One is reserved for flushes, and one compaction can always run. 0 means one for each core, from 3 to 9, and 2 in an embedded database.',
-    { min: 0, ...WAS_IGNORED, ...ONLINE },
+    { min: 0, ...ONLINE },
   ),
   'rocksdb.max-open-files': integer(
     40_960,
@@ -199,12 +197,12 @@ export const ITEMS = {
   'storage.io-rate-limit.max-bytes-per-sec': size(
     0,
     'Maximum rate at which flushes and compactions write, like rocksdb.rate-bytes-per-sec. The lower of the two applies. 0 means no limit.',
-    { ...ONLINE, ...WAS_IGNORED },
+    ONLINE,
   ),
   'storage.scheduler-pending-write-threshold': size(
     100 * MIB,
     'Reject transactional writes with ServerIsBusy while this many bytes are proposed but not yet applied.',
-    { min: 1, ...WAS_IGNORED },
+    { min: 1 },
   ),
   'rocksdb.rate-bytes-per-sec': size(
     10 * 1024 * MIB,
@@ -292,7 +290,7 @@ export const ITEMS = {
   'raft-engine.batch-compression-threshold': size(
     8192,
     'Compress raft log batches of at least this size. 0 disables compression.',
-    { min: 0, ...WAS_IGNORED },
+    { min: 0 },
   ),
   'raft-engine.recovery-mode': text(
     'tolerate-tail-corruption',
@@ -424,12 +422,12 @@ export const ITEMS = {
   'readpool.unified.max-thread-count': integer(
     -1,
     'Maximum number of reader threads, which run long coprocessor requests. -1 means 80% of the cores of the store but at least two, and none with fewer than two cores. 0 keeps all requests on the event loop.',
-    { min: -1, ...WAS_IGNORED, ...ONLINE },
+    { min: -1, ...ONLINE },
   ),
   'readpool.unified.min-thread-count': integer(
     0,
     'Number of reader threads that start with the first coprocessor request, and do not stop when they are idle. The default in TiKV is 1.',
-    { min: 0, ...WAS_IGNORED, ...ONLINE },
+    { min: 0, ...ONLINE },
   ),
   'readpool.unified.max-tasks-per-worker': integer(
     2000,

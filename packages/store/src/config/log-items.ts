@@ -1,5 +1,5 @@
 /** Configuration keys for logging and profiling. Keys without a section come first. See `items.ts`. */
-import { duration, HOUR, integer, MIB, ONLINE, SECOND, size, text, WAS_IGNORED } from './item-kinds.ts';
+import { duration, HOUR, integer, MIB, ONLINE, SECOND, size, text } from './item-kinds.ts';
 
 export const LOG_ITEMS = {
   'slow-log-threshold': duration(
@@ -21,13 +21,9 @@ export const LOG_ITEMS = {
     oneOf: ['text', 'json'],
   }),
   'log.file.filename': text('', 'File to which the log is written. If empty, the log goes to standard error.'),
-  'log.file.max-size': integer(
-    300,
-    'Size in MiB at which the log file is rotated. 0 selects the default.',
-    WAS_IGNORED,
-  ),
-  'log.file.max-days': integer(0, 'Delete rotated log files after this many days. 0 keeps them.', WAS_IGNORED),
-  'log.file.max-backups': integer(0, 'Maximum number of rotated log files to keep. 0 keeps all of them.', WAS_IGNORED),
+  'log.file.max-size': integer(300, 'Size in MiB at which the log file is rotated. 0 selects the default.'),
+  'log.file.max-days': integer(0, 'Delete rotated log files after this many days. 0 keeps them.'),
+  'log.file.max-backups': integer(0, 'Maximum number of rotated log files to keep. 0 keeps all of them.'),
 
   'profiling.size-limit': size(
     64 * MIB,

@@ -1,6 +1,6 @@
 /** Configuration keys of the `security` section. See `items.ts`. */
 import { DATA_ENCRYPTION_METHODS, MASTER_KEY_TYPES } from '@tessera/encryption';
-import { duration, flag, HOUR, list, MINUTE, text, WAS_IGNORED } from './item-kinds.ts';
+import { duration, flag, HOUR, list, MINUTE, text } from './item-kinds.ts';
 
 export const SECURITY_ITEMS = {
   'security.ca-path': text(
@@ -16,7 +16,6 @@ export const SECURITY_ITEMS = {
   'security.cert-allowed-san': list(
     [],
     'Subject alternative names (DNS names, IP addresses, URIs or email addresses) that are accepted in client certificates, compared exactly. A certificate must match this list or cert-allowed-cn.',
-    WAS_IGNORED,
   ),
   'security.cert-allowed-match': text(
     'exact',
@@ -26,7 +25,6 @@ export const SECURITY_ITEMS = {
   // In TiKV, "marker" wraps user data in markers, whereas true omits it.
   'security.redact-info-log': flag(false, 'Replace user data, such as keys, with a question mark in the logs.', {
     spellings: { marker: 'true', on: 'true', off: 'false' },
-    ...WAS_IGNORED,
   }),
   'security.users': flag(
     false,

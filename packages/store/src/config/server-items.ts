@@ -1,19 +1,5 @@
 /** Configuration keys of the `server` section. See `items.ts`. */
-import {
-  duration,
-  flag,
-  float,
-  HOUR,
-  integer,
-  MIB,
-  MINUTE,
-  map,
-  ONLINE,
-  SECOND,
-  size,
-  text,
-  WAS_IGNORED,
-} from './item-kinds.ts';
+import { duration, flag, float, HOUR, integer, MIB, MINUTE, map, ONLINE, SECOND, size, text } from './item-kinds.ts';
 
 export const SERVER_ITEMS = {
   'server.addr': text(
@@ -51,7 +37,7 @@ export const SERVER_ITEMS = {
   'server.grpc-memory-pool-quota': size(
     1024 * MIB,
     'Memory for incomplete requests and unread responses on all gRPC connections. Calls wait when buffered requests take a quarter of it, or responses half.',
-    { min: MIB, ...WAS_IGNORED },
+    { min: MIB },
   ),
   'server.grpc-compression-type': text(
     'none',

@@ -1,6 +1,6 @@
 /** Configuration keys for load-based splitting and buckets. See `items.ts`. */
 import { BUCKET_ITEMS } from './bucket-items.ts';
-import { float, integer, MIB, ONLINE, size, WAS_IGNORED } from './item-kinds.ts';
+import { float, integer, MIB, ONLINE, size } from './item-kinds.ts';
 
 export const SPLIT_ITEMS = {
   'split.qps-threshold': integer(
@@ -19,7 +19,7 @@ export const SPLIT_ITEMS = {
   'split.region-cpu-overload-threshold-ratio': float(
     0.25,
     'Split a region whose reads and writes take this share of a core, unless the cluster has a single store. 0 disables all splits by CPU time, including those that PD makes to balance the stores.',
-    { min: 0, ...ONLINE, ...WAS_IGNORED },
+    { min: 0, ...ONLINE },
   ),
   'split.detect-times': integer(
     10,

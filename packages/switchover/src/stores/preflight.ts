@@ -10,7 +10,6 @@ import {
   plural,
   prefixEnd,
   runConcurrently,
-  SINCE,
   utf8,
 } from '@tessera/base';
 import { PD_KEYS } from '@tessera/codec';
@@ -59,11 +58,6 @@ const TIKV_VERSIONS_TESTED = ['8.5.6', '9.0.0-beta.2'];
 /** TiKV does not announce its raft timing, so Tessera stores assume its defaults (`remote-stores.ts` in raftstore). */
 const TIKV_LEASE_MS_MAX = 9000;
 const TIKV_ELECTION_MS_MIN = 10_000;
-/**
- * Stores do not report their Tessera release. This key was added in the first one that can share regions with TiKV
- * (`SINCE.sharedRegions`).
- */
-const KEY_OF_FIRST_SAFE_RELEASE = 'gc.ratio-threshold';
 
 export function storeText({ id, implementation, address }: StoreInfo): string {
   return `store ${id} (${IMPLEMENTATION_NAMES[implementation]}, ${address})`;
@@ -137,15 +131,7 @@ function checkVersions(stores: readonly StoreInfo[]): PreflightFinding<Check>[] 
 function checkStoreSettings(store: StoreInfo, config: Settings | undefined): PreflightFinding<Check>[] {
   if (config === undefined) return [];
   const name = storeText(store);
-  if (store.implementation === 'tessera') {
-    if (config.has(KEY_OF_FIRST_SAFE_RELEASE)) return checkNameMatching(name, config);
-    return [
-      error(
-        'feature',
-        `${name} is older than ${SINCE.sharedRegions} and can lose data under a TiKV leader: upgrade it`,
-      ),
-    ];
-  }
+  if (store.implementation === 'tessera') return checkNameMatching(name, config);
   const findings: PreflightFinding<Check>[] = [];
   const engine = config.get('storage.engine') ?? 'raft-kv';
   if (engine !== 'raft-kv') {
@@ -171,12 +157,7 @@ function checkNameMatching(name: string, config: Settings): PreflightFinding<Che
   const isRestricted = String(config.get('security.cert-allowed-cn') ?? '') !== '';
   if (!isRestricted || config.get('security.cert-allowed-match') === 'exact') return [];
   const text = `${name} admits every common name that contains an entry of security.cert-allowed-cn, unlike TiKV`;
-  return [
-    error(
-      'authentication',
-      `${text}: set security.cert-allowed-match = "exact", which needs Tessera ${SINCE.exactCertificateNames}`,
-    ),
-  ];
+  return [error('authentication', `${text}: set security.cert-allowed-match = "exact"`)];
 }
 
 function compareSettings(configs: ReadonlyMap<StoreInfo, Settings>, to: Implementation): PreflightFinding<Check>[] {

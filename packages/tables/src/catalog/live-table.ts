@@ -271,7 +271,7 @@ export async function awaitLeases(client: TableClient, txn: TxnContext, tableId:
   const writer = await readWriter(snapshot, tableId);
   const isOwn = writer !== undefined && writer === schemaLeases.migrationToken;
   const isUnused = isOwn || (writer === NO_WRITER && !(await hasRows(snapshot, tableId)));
-  if (isUnused && !schemaLeases.hasOlderClients()) return await schemaLeases.revoke();
+  if (isUnused) return await schemaLeases.revoke();
   const { clock } = txn.env;
   // An index that a definition builds in the background would otherwise abort the first transactions of the application.
   if (schemaLeases.migrationToken !== undefined) {

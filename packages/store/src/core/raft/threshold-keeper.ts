@@ -57,8 +57,8 @@ export class ThresholdKeeper {
   }
 
   /**
-   * Adopts the threshold of a store that sends data. Returns undefined if it is durable already. TiKV and releases
-   * before `SINCE.gcThreshold` state none, so PD's safe point replaces it, unless PD is down.
+   * Adopts the threshold of a store that sends data. Returns undefined if it is durable already. TiKV
+   * states none, so PD's safe point replaces it, unless PD is down.
    */
   receive(text: string): Promise<void> | undefined {
     const stated = parseSafePoints(text);

@@ -8,7 +8,7 @@
  *
  * Unlike TiKV's check and the periodic one, this check never proposes VerifyHash, so it cannot stop a store.
  */
-import { BoundedMap, describeError, equalBytes, isError, type Logger, must, SINCE, utf8 } from '@tessera/base';
+import { BoundedMap, describeError, equalBytes, isError, type Logger, must, utf8 } from '@tessera/base';
 import { highestSafePoint, type RawApi } from '@tessera/codec';
 import { CF_NAMES } from '@tessera/engine';
 import { sleep } from '@tessera/env';
@@ -20,10 +20,7 @@ import { checksumFamily, DATA_FAMILIES, type FamilyChecksum, type GarbageHorizon
 
 type Checksums = NonNullable<GetChecksumsResponseInit['families']>;
 
-/**
- * The context is MAGIC | safe point (u64) | expiry horizon (u64), big-endian. A release before `SINCE.replicaChecks`
- * skips such entries.
- */
+/** The context is MAGIC | safe point (u64) | expiry horizon (u64), big-endian. */
 const MAGIC = utf8('tessera1');
 const CONTEXT_BYTES = MAGIC.length + 16;
 /** Values that expire this soon are not compared. It covers the duration of a check and the clock skew of stores. */
@@ -228,6 +225,6 @@ export class RegionConsistency {
 }
 
 function unsupported(regionId: number, storeId: number): GrpcError {
-  const why = `store ${storeId} runs TiKV or a Tessera release before ${SINCE.replicaChecks}; upgrade it or move the replica`;
+  const why = `store ${storeId} runs TiKV; move the replica`;
   return notChecked(Status.FAILED_PRECONDITION, regionId, why);
 }
