@@ -113,7 +113,6 @@ export class Snapshot implements ReadMarks {
     checkArgument('snapshot.batchGet', 'the keys', keys, LIST);
     CALL_OPTIONS.check('snapshot.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#context.keys.storeKey(toBytes(key)));
-    this.#hooks?.reads?.addKeys(storeKeys);
     for (const key of storeKeys) reportRead(this.#context.keys, key);
     let values = this.#immediate()?.getAll(storeKeys, this.#ts, options);
     const pause = values === undefined ? this.#immediate()?.nextIteration() : undefined;
@@ -121,7 +120,7 @@ export class Snapshot implements ReadMarks {
       await pause;
       values = this.#immediate()?.getAll(storeKeys, this.#ts, options);
     }
-    for (const value of values ?? []) this.#hooks?.reads?.noteValue(value);
+    if (values !== undefined) this.#record(storeKeys, values);
     this.#isMovable &&= values === undefined;
     if (values !== undefined) return values;
     const found = await this.getStoreKeys(storeKeys, this.#context.operation('batchGet', options));
@@ -138,7 +137,6 @@ export class Snapshot implements ReadMarks {
 
   /** For internal use. Reads a value by its store key. */
   async getStoreKey(key: Uint8Array, options: ReadOptions): Promise<Uint8Array | undefined> {
-    this.#hooks?.reads?.addKeys([key]);
     reportRead(this.#context.keys, key);
     let value = this.#getNow(key, options);
     const pause = value === 'declined' ? this.#immediate()?.nextIteration() : undefined;
@@ -153,8 +151,16 @@ export class Snapshot implements ReadMarks {
       value = await this.#ask(commands.get, request, place, this.#context.operation('get', options));
     }
     this.#isMovable = false;
-    this.#hooks?.reads?.noteValue(value);
+    if (this.#hooks?.reads !== undefined) this.#record([key], [value]);
     return value;
+  }
+
+  /** Only a read that has succeeded is recorded. The commit must not need the permission for one that was denied. */
+  #record(keys: readonly Uint8Array[], values: Iterable<Uint8Array | undefined>): void {
+    const reads = this.#hooks?.reads;
+    if (reads === undefined) return;
+    reads.addKeys(keys);
+    for (const value of values) reads.noteValue(value);
   }
 
   #getNow(key: Uint8Array, options: ReadOptions): Uint8Array | undefined | 'declined' {
@@ -240,7 +246,6 @@ export class Snapshot implements ReadMarks {
   async getStoreKeys(storeKeys: readonly Uint8Array[], operation: Operation): Promise<Map<string, Uint8Array>> {
     const { keys, commands, safePoints } = this.#context;
     if (safePoints.needsCheck(this.#ts)) await safePoints.check(this.#ts);
-    this.#hooks?.reads?.addKeys(storeKeys);
     for (const key of storeKeys) reportRead(keys, key);
     const found = new Map<string, Uint8Array>();
     let wanted: readonly Uint8Array[] = storeKeys;
@@ -255,11 +260,13 @@ export class Snapshot implements ReadMarks {
       let all = false;
       for (const answer of answers) {
         for (const { key, value } of answer.pairs) found.set(keys.regionKey(key), value);
-        for (const { value } of answer.pairs) this.#hooks?.reads?.noteValue(value);
         locks.push(...answer.locks);
         all ||= answer.all;
       }
-      if (locks.length === 0) return found;
+      if (locks.length === 0) {
+        this.#record(storeKeys, found.values());
+        return found;
+      }
       await this.#wait(locks, await this.#resolver.makeWay(locks, this.#ts, this, operation), operation);
       // If a whole request was rejected, its keys are unknown here, so all keys without a value are read again.
       wanted = all ? wanted.filter((key) => !found.has(keys.regionKey(key))) : locks.map(({ key }) => key);
