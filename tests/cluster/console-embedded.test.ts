@@ -18,8 +18,8 @@ import type {
   SstSummary,
   TableRows,
 } from '@tessera/dashboard/api';
-import { applicationValue, parseApplicationKey } from '@tessera/dashboard/key-formats';
-import { showKey, showValue } from '@tessera/dashboard/key-text';
+import { parseApplicationKey } from '@tessera/dashboard/key-formats';
+import { showKey } from '@tessera/dashboard/key-text';
 import { type EmbeddedOptions, openEmbedded } from '@tessera/embedded';
 import type { HttpClientRequest } from '@tessera/env';
 import { createMemoryEnv } from '@tessera/env/memory';
@@ -143,18 +143,19 @@ consoleTest('opens on the entries of the application API, and decodes their keys
   await db.set(['z', 2, false], 'long'.repeat(100), { ttlMs: 60_000 });
   const { start } = await browser.get<KeySpaces>('keys/spaces?start');
   const { pairs } = await browser.get<KeyPage>(`keys?mode=${start?.mode}&from=${start?.from}`);
-  const [ada, parts, tagged, expiring, index] = pairs.map(({ key, value }) => [showKey(key), showValue(key, value)]);
+  const [ada, parts, tagged, expiring, index] = pairs.map(({ key, record }) => [showKey(key), record?.text]);
   assert.deepEqual(ada, ['["users", "ada"]', '{"name": "Ada", "born": 1815}']);
   const epoch = 'Date(1970-01-01T00:00:00.000Z)';
   assert.deepEqual(parts, [`["x", -1.5, -300n, 7n, true, ${epoch}, 0x00FF, "a\\u0000\\u{202e}"]`, '0x0102']);
   assert.equal(tagged?.[1], `{"at": ${epoch}, "n": 2n, "$ref": Map([[1, Set([NaN])]]), "b": 0x09}`);
   assert.match(expiring?.[1] ?? '', /^"(long)+/);
-  const { key = '', value = '' } = pairs[3] ?? {};
-  const expires = new Date(applicationValue(key, value)?.expiresMs ?? 0).toJSON();
+  const { key = '', record } = pairs[3] ?? {};
+  const expires = new Date(record?.expiresMs ?? 0).toJSON();
   assert.equal(index?.[0], `expiry Date(${expires}) of ["z", 2, false]`);
   assert.equal(parseApplicationKey('["z", 2, false]'), key);
   assert.equal(showKey(parseApplicationKey('"shop": ["a\\u0000", -2]')), '"shop": ["a\\u0000", -2]');
-  assert.throws(() => parseApplicationKey('[null]'), /invalid tuple/);
+  assert.throws(() => parseApplicationKey('[null]'), /null is not a part of a key/);
+  assert.equal(parseApplicationKey(parts?.[0] ?? ''), pairs[1]?.key);
   // Every truncated key is displayed somehow, as region boundaries and slow requests need.
   for (const { key: whole } of pairs) {
     for (let length = 2; length < whole.length; length += 2) assert.notEqual(showKey(whole.slice(0, length)), '');
@@ -177,11 +178,14 @@ consoleTest('lists tables and pages through their rows', async (browser) => {
   const rows = `tables/rows?keyspace=${keyspace}&table=${encodeURIComponent('a/b c')}&limit=1`;
   const first = await browser.get<TableRows>(rows);
   assert.deepEqual(first.columns, Object.keys(columns));
-  assert.deepEqual(first.rows, [['1', 'Ada', '1970-01-01T00:00:00.000Z', '0xFF', '["x"]']]);
+  const texts = ({ rows }: TableRows): string[][] => rows.map((row) => row.map(({ text }) => text));
+  assert.deepEqual(texts(first), [['1', '"Ada"', 'Date(1970-01-01T00:00:00.000Z)', '0xFF', '["x"]']]);
   const second = await browser.get<TableRows>(`${rows}&cursor=${first.next}`);
-  assert.deepEqual([second.rows, second.next], [[['2', 'Grace Hopper', null, null, null]], undefined]);
+  assert.deepEqual([texts(second), second.next], [[['2', '"Grace Hopper"', 'null', 'null', 'null']], undefined]);
   const { pairs } = await browser.get<KeyPage>(`keys?mode=txn&keyspace=${keyspace}`);
-  const shown = pairs.map(({ key }) => showKey(key, { own: new Map([[summary.id, 'people']]), tidb: new Map() }));
+  const shown = pairs.map(({ key }) =>
+    showKey(key, { own: new Map([[summary.id, { ...summary, name: 'people' }]]), tidb: new Map() }),
+  );
   assert.deepEqual(shown.slice(-4), [
     'table people index 1 ("Ada")',
     'table people index 1 ("Grace Hopper")',

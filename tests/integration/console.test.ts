@@ -21,6 +21,7 @@ const PAGES = [
   'heat',
   'regions',
   'moves',
+  'entries',
   'keys',
   'tables',
   'queues',
@@ -128,6 +129,7 @@ test('console: a key is found, and changed once that is allowed, by keyboard alo
   await page.getByRole('button', { name: 'Save' }).press('Enter');
   await page.getByText('Saved.').waitFor();
   assert.equal(Buffer.from((await client.raw.get('user/1')) ?? []).toString(), 'Grace');
+  page.once('dialog', (dialog) => void dialog.accept());
   await page.getByRole('button', { name: 'Delete' }).press('Enter');
   await page.getByText('Deleted.').waitFor();
   assert.equal(await client.raw.get('user/1'), undefined);
@@ -167,7 +169,7 @@ test('console: shows entries of the application API, and pages through the rows 
   assert.equal(await page.getByLabel('Decoded value').inputValue(), '{"name": "Ada"}');
   await page.getByRole('link', { name: 'Tables' }).click();
   await page.getByRole('link', { name: 'Next page' }).click();
-  await page.getByRole('cell', { name: 'person 50', exact: true }).waitFor();
+  await page.getByRole('cell', { name: '"person 50"', exact: true }).waitFor();
   assert.deepEqual(complaints, []);
   await page.context().close();
 });
@@ -184,7 +186,7 @@ test('console: lists the jobs of a queue, and revives and cancels them', options
   const page = await open(`${url}#/queues`, complaints);
   page.on('dialog', (dialog) => void dialog.accept());
   await page.getByRole('row', { name: 'mails shop 0 1 0 1' }).waitFor();
-  await page.getByRole('row', { name: /\{ to: '<ada>' \} .+: no such mailbox/ }).waitFor();
+  await page.getByRole('row', { name: /\{"to": "<ada>"\} .+: no such mailbox/ }).waitFor();
   await page.getByRole('button', { name: `Revive ${id}` }).click();
   await page.getByRole('button', { name: 'Cancel digest' }).click();
   await page.getByRole('row', { name: 'mails shop 1 0 0 0' }).waitFor();
@@ -221,7 +223,10 @@ test('console: in a cluster with users it requires a token and keeps it only for
   const tokenFile = join(directory, 'cluster.token');
   await writeFile(tokenFile, 'c'.repeat(40));
   const config = join(directory, 'pd.toml');
-  await writeFile(config, `[security]\nusers = true\ncluster-token-path = "${tokenFile}"\n`);
+  await writeFile(
+    config,
+    `[dashboard]\nallowed-hosts = ["pd.localhost"]\n[security]\nusers = true\ncluster-token-path = "${tokenFile}"\n`,
+  );
   const urls = ['--client-urls', 'http://127.0.0.1:0', '--peer-urls', 'http://127.0.0.1:0'];
   const pd = new Program(['pd', '--config', config, '--data-dir', join(directory, 'pd'), ...urls]);
   try {
@@ -243,6 +248,13 @@ test('console: in a cluster with users it requires a token and keeps it only for
     await page.getByRole('button', { name: 'Log out' }).click();
     await field.waitFor();
     assert.deepEqual(complaints, []);
+    // Chromium resolves this name to the loopback address, but the page treats it as a remote host.
+    await page.goto(`${address.replace('127.0.0.1', 'pd.localhost')}/dashboard/#/settings`);
+    await field.fill('c'.repeat(40));
+    assert.equal(await page.getByRole('button', { name: 'Log in' }).isDisabled(), true);
+    await page.getByLabel('without TLS').check();
+    await field.press('Enter');
+    await page.getByLabel('dashboard.allow-writes').waitFor();
     await page.context().close();
   } finally {
     await pd.stop('SIGTERM');
@@ -272,7 +284,7 @@ test('console: a row is found by its key, and rows are filtered and sorted by an
   await find({ tenant: 'acme', id: '2' });
   await shows('2');
   await find({ id: 'two' });
-  await page.getByText('column id: "two" is not a number').waitFor();
+  await page.getByText('invalid value for the column id').waitFor();
   await page.getByLabel('Sort by').selectOption('byStatus');
   await shows('2,0,3,1');
   await find({ status: 'paid' });

@@ -202,6 +202,15 @@ test('users: the console shows and changes the keys that its user may see', asyn
   }
   assert.equal((await http('/dashboard/api/overview', token)).status, 200);
   assert.equal((await http('/dashboard/api/slow', token)).status, 403);
+
+  const appPrefix = (app: string): Buffer => Buffer.from(`\xf5kv\x02${app}\0`, 'latin1');
+  await root.transaction(async (txn) => {
+    for (const app of ['con-a', 'con-b']) await txn.put(Buffer.concat([appPrefix(app), utf8('d\x07')]), '\x011');
+  });
+  const developer = await addUser('con-b', [{ role: 'read', prefix: toHex(appPrefix('con-b')) }]);
+  assert.deepEqual(JSON.parse((await http('/dashboard/api/entries/apps', developer)).text).apps, ['con-b']);
+  assert.match((await http('/dashboard/api/entries?app=con-b', developer)).text, /\[true\]/);
+  assert.equal((await http('/dashboard/api/entries?app=con-a', developer)).status, 403);
 });
 
 test('users: revocation takes effect within seconds, also for open streams', async () => {

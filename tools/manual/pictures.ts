@@ -1,12 +1,13 @@
 /**
  * `npm run docs:pictures`: takes the screenshots for docs/operations/console.md in Chromium, using a synthetic cluster
- * with six hours of history.
+ * with six hours of history, and an embedded database for the entries.
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex, utf8 } from '@tessera/base';
 import { VERSION } from '@tessera/base/version';
 import { LATENCY_BOUNDS, type LoadReport } from '@tessera/codec/store-report';
+import { open } from '@tessera/kv';
 import { chromiumPath, openBrowser } from '../../tests/support/browser.ts';
 import { MadeCluster } from '../../tests/support/made-cluster.ts';
 import { ROOT } from '../house.ts';
@@ -81,9 +82,9 @@ await using cluster = await MadeCluster.start({
     const { readBytes, writtenBytes } = traffic(region, minutesAgo);
     return { readBytes: Math.round(readBytes), writtenBytes: Math.round(writtenBytes) };
   },
-  status: (_, target) => {
+  status: (storeId, target) => {
     if (target !== '/busy-keys') return { status: 404 };
-    return { status: 200, body: JSON.stringify({ requestsPerSecond: 4, samples: noted }) };
+    return { status: 200, body: JSON.stringify({ requestsPerSecond: 16, samples: storeId === 3 ? noted : [] }) };
   },
 });
 await using browser = await openBrowser(path);
@@ -100,3 +101,20 @@ for (const [name, page, colorScheme] of [
   await tab.waitForTimeout(500);
   await tab.screenshot({ path: join(directory, `console-${name}.png`), fullPage: page === '' });
 }
+
+let url = '';
+await using db = await open(':memory:', {
+  app: 'shop',
+  console: { port: 0, onListening: (address) => (url = address) },
+});
+for (const [i, name] of ['Ada', 'Grace', 'Edsger', 'Barbara', 'Donald'].entries()) {
+  const since = new Date(Date.UTC(2026, i, 12, 9, 30));
+  await db.set(['users', i + 1], { name, since, points: BigInt(1200 * (i + 1)), roles: new Set(['customer']) });
+}
+const body = JSON.stringify({ 'dashboard.allow-writes': true });
+await fetch(new URL('api/settings', url), { method: 'POST', headers: { 'x-tessera-console': '1' }, body });
+const entries = await browser.newPage({ viewport: { width: 1360, height: 620 } });
+await entries.goto(`${url}#/entries?prefix=["users"]`);
+await entries.getByRole('link', { name: '["users", 2]' }).click();
+await entries.getByRole('button', { name: 'Save' }).waitFor();
+await entries.screenshot({ path: join(directory, 'console-entries.png') });

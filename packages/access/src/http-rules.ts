@@ -36,6 +36,9 @@ export const PD_ROUTES: HttpRules = table({
   `,
   // Key lookups are forwarded to the store that has the keys, and that store applies the user's permissions.
   user: `
+    GET /dashboard/api/entries
+    GET /dashboard/api/entries/apps
+    GET|POST /dashboard/api/entries/entry
     GET /dashboard/api/heat
     GET|POST /dashboard/api/keys
     GET /dashboard/api/keys/spaces

@@ -3,10 +3,11 @@
  * buttons, so they work with keyboards and screen readers. Frames too narrow to click are omitted.
  */
 import type { JSX } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 import type { Frame } from '../src/api.ts';
 import { bytes } from './format.ts';
 import { plural } from './plural.ts';
+import { adjust, go, type Route } from './route.ts';
 
 /** Minimum width of a frame, as a fraction of the visible width. */
 const LEAST_SHARE = 0.002;
@@ -71,12 +72,23 @@ function ownValues(root: Frame): { readonly name: string; readonly value: number
   return [...own].map(([name, value]) => ({ name, value })).sort((a, b) => b.value - a.value);
 }
 
-export function FlameGraph({ root, isBytes }: { readonly root: Frame; readonly isBytes: boolean }): JSX.Element {
-  /** The names from the root to the zoomed frame. Unlike frames, names remain valid when the data is refreshed. */
-  const [names, setNames] = useState<readonly string[]>([]);
-  const path = useMemo(() => follow(root, names), [root, names]);
-  const setPath = (to: readonly Frame[]): void => setNames(to.slice(1).map(({ name }) => name));
-  const [wanted, setWanted] = useState('');
+export function FlameGraph(props: {
+  readonly route: Route;
+  readonly root: Frame;
+  readonly isBytes: boolean;
+}): JSX.Element {
+  const { route, root, isBytes } = props;
+  /** The names from the root to the zoomed frame, each after a line break. They remain valid when the data is refreshed. */
+  const zoom = route.params.get('zoom') ?? '';
+  const path = useMemo(() => follow(root, zoom.split('\n').slice(1)), [root, zoom]);
+  const setPath = (to: readonly Frame[]): void =>
+    go(route, {
+      zoom: to
+        .slice(1)
+        .map(({ name }) => `\n${name}`)
+        .join(''),
+    });
+  const wanted = route.params.get('find') ?? '';
   const lines = useMemo(() => layOut(path), [path]);
   const own = useMemo(
     () =>
@@ -95,7 +107,11 @@ export function FlameGraph({ root, isBytes }: { readonly root: Frame; readonly i
       <div class="controls">
         <span class="field">
           <label for="flame-find">Find function</label>
-          <input id="flame-find" value={wanted} onInput={(event) => setWanted(event.currentTarget.value)} />
+          <input
+            id="flame-find"
+            value={wanted}
+            onInput={(event) => adjust(route, { find: event.currentTarget.value })}
+          />
         </span>
         {path.slice(0, -1).map((frame, i) => (
           <button key={i} type="button" onClick={() => setPath(path.slice(0, i + 1))}>

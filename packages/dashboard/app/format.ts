@@ -62,6 +62,10 @@ export function time(ms: number, withSeconds = true): string {
   return isToday ? clock : `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())} ${clock}`;
 }
 
+export function expiryText(expiresMs: number): string {
+  return `${expiresMs > Date.now() ? 'expires' : 'expired'} at ${time(expiresMs)}`;
+}
+
 /** Formats a time for a `datetime-local` input. */
 export function localTime(ms: number): string {
   const at = new Date(ms);

@@ -245,7 +245,7 @@ function HotKeys(): JSX.Element | null {
       {data.ranges.length === 0 ? null : (
         <>
           <h2>Hot keys in the last minute</h2>
-          <Table label="Hot keys in the last minute" heads={['Keys', 'Requests', 'Share', 'Type', 'Region']}>
+          <Table label="Hot keys in the last minute" heads={['Keys', 'Requests', 'Share', 'Type', 'Region', 'Stores']}>
             {data.ranges.map((range) => (
               <HotKeyRow key={range.first} range={range} names={names} />
             ))}
@@ -275,6 +275,7 @@ function HotKeyRow({ range, names }: { readonly range: BusyRange; readonly names
           <a href={linkTo('regions', { id: regionId })}>region {regionId}</a>
         )}
       </td>
+      <td>{range.storeIds.join(', ')}</td>
     </tr>
   );
 }

@@ -21,6 +21,8 @@ export function KeyField(props: {
   readonly isTuple?: boolean;
   /** Called with the key in hex. */
   readonly onKey: (key: string, mode: KeyMode) => void;
+  /** If present, it is called with the text of a tuple, instead of `onKey`. */
+  readonly onTuple?: (text: string) => void;
 }): JSX.Element {
   const id = useId();
   const [text, setText] = useState('');
@@ -30,8 +32,9 @@ export function KeyField(props: {
   const submit = (event: Event): void => {
     event.preventDefault();
     try {
-      if (encoding === 'tuple') props.onKey(parseApplicationKey(text), 'txn');
-      else props.onKey(parse(text, encoding), props.mode ?? mode);
+      if (encoding !== 'tuple') props.onKey(parse(text, encoding), props.mode ?? mode);
+      else if (props.onTuple === undefined) props.onKey(parseApplicationKey(text), 'txn');
+      else props.onTuple(text);
       setError('');
     } catch (problem) {
       setError(messageOf(problem));
@@ -44,7 +47,7 @@ export function KeyField(props: {
         <input
           id={id}
           value={text}
-          placeholder={encoding === 'tuple' ? '["users", "ada"]' : ''}
+          placeholder={encoding === 'tuple' ? '"shop": ["users", "ada"]' : ''}
           spellcheck={false}
           onInput={(event) => setText(event.currentTarget.value)}
         />

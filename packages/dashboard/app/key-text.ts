@@ -2,7 +2,8 @@
  * Converts keys and values between hex, which PD's API uses, and the displayed forms: text where the bytes are
  * printable, and escapes otherwise.
  */
-import { applicationKey, applicationValue, bytesOf, hexOf, type TableNames, tableKey } from './key-formats.ts';
+import { applicationKey, type TableNames, tableKey } from './key-formats.ts';
+import { bytesOf, hexOf } from './literal.ts';
 
 export type Encoding = 'text' | 'escaped' | 'hex';
 export const ENCODINGS: readonly Encoding[] = ['text', 'escaped', 'hex'];
@@ -30,12 +31,7 @@ export function show(hex: string): string {
 export function showKey(hex: string, names?: TableNames): string {
   const table = tableKey(hex, names);
   if (table !== undefined) return `${table.text} ${show(table.rest)}`.trimEnd();
-  return applicationKey(hex) ?? show(hex);
-}
-
-/** Formats the value of a key. Values of the application API are decoded. */
-export function showValue(keyHex: string, hex: string): string {
-  return applicationValue(keyHex, hex)?.text ?? show(hex);
+  return applicationKey(hex)?.text ?? show(hex);
 }
 
 function escaped(bytes: Uint8Array): string {

@@ -1,35 +1,50 @@
 /** The details of one key: its editable value, its MVCC versions and its lock. */
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
-import type { KeyChange, KeyDetail } from '../src/api.ts';
-import { bytes, span, time } from './format.ts';
-import { applicationValue, type TableNames } from './key-formats.ts';
-import { ENCODINGS, type Encoding, format, isText, parse, shorten, showKey, showValue } from './key-text.ts';
+import { useState } from 'preact/hooks';
+import type { KeyChange, KeyDetail, KeyVersion, Shown } from '../src/api.ts';
+import { EnableWrites } from './actions.tsx';
+import { Editor, useDraft } from './editor.tsx';
+import { bytes, expiryText, span, time } from './format.ts';
+import { applicationKey, type TableNames } from './key-formats.ts';
+import { ENCODINGS, type Encoding, format, isText, parse, shorten, show, showKey } from './key-text.ts';
 import { change, messageOf, useLive } from './live.ts';
-import { Choice, State, Table } from './parts.tsx';
-import { linkTo } from './route.ts';
+import { Choice, Panel, State, Table, Value } from './parts.tsx';
+import { go, linkFrom, linkTo, queryOf, type Route } from './route.ts';
 
 interface Props {
+  readonly route: Route;
   readonly hex: string;
-  readonly query: string;
   readonly names: TableNames;
   readonly place: Pick<KeyChange, 'mode' | 'keyspace'>;
   readonly isWritable: boolean;
-  readonly onClose: () => void;
 }
 
-export function KeyView({ hex, query, names, place, isWritable, onClose }: Props): JSX.Element {
-  const live = useLive<KeyDetail>(`api/keys/${hex}?${query}`, 3000);
-  const { data } = live;
-  const decoded = data && applicationValue(hex, data.value);
+/** Returns the decoded record of a pair or version, or else its bytes. */
+export function shownBytes({
+  record,
+  value = '',
+  valueBytes = 0,
+}: Pick<KeyVersion, 'record' | 'value' | 'valueBytes'>): Shown {
+  // Bytes have no quotes, so a space at their beginning or end would be invisible.
   return (
-    <section class="card" aria-label="Key details">
-      <h2>
-        <code>{shorten(showKey(hex, names), 80)}</code>{' '}
-        <button type="button" onClick={onClose}>
-          Close
-        </button>
-      </h2>
+    record ?? { text: show(value).replace(/^ | $/g, '\\x20'), ...(value.length < 2 * valueBytes && { isCut: true }) }
+  );
+}
+
+export function KeyView({ route, hex, names, place, isWritable }: Props): JSX.Element {
+  const path = `api/keys/${hex}?${queryOf(place)}`;
+  const live = useLive<KeyDetail>(`${path}&${queryOf({ whole: route.params.get('whole') ?? '' })}`, 3000, path);
+  const { data } = live;
+  const entry = place.mode === 'txn' ? applicationKey(hex)?.entry : undefined;
+  const editor = data && (
+    <Bytes route={route} detail={data} name={showKey(hex, names)} place={place} isWritable={isWritable} />
+  );
+  return (
+    <Panel
+      label="Key details"
+      title={<code>{showKey(hex, names)}</code>}
+      onClose={() => go(route, { key: undefined, whole: undefined })}
+    >
       <State live={live} />
       {data === undefined ? null : (
         <>
@@ -40,133 +55,101 @@ export function KeyView({ hex, query, names, place, isWritable, onClose }: Props
                 , in <a href={linkTo('regions', { id: data.regionId })}>region {data.regionId}</a>
               </>
             )}
-            {decoded?.expiresMs === undefined ? null : `, ${expiryText(decoded.expiresMs)}`}
+            {data.record?.expiresMs === undefined ? null : `, ${expiryText(data.record.expiresMs)}`}
             {data.ttlSeconds === undefined ? null : `, expires in ${span(data.ttlSeconds * 1000)}`}
+            {entry === undefined ? null : (
+              <>
+                . <a href={linkTo('entries', { keyspace: place.keyspace, ...entry })}>Open the entry</a>
+              </>
+            )}
           </p>
           {data.lock === undefined ? null : (
             <p class="note warn">
               Locked by transaction {data.lock.startTs} since {time(data.lock.startedMs)} ({data.lock.kind}). Its
-              primary key is <code>{shorten(showKey(data.lock.primary, names))}</code>.
+              primary key is <code>{showKey(data.lock.primary, names)}</code>.
             </p>
           )}
-          {decoded === undefined ? (
-            <Value detail={data} place={place} isWritable={isWritable} />
+          {data.record === undefined ? (
+            editor
           ) : (
             <>
-              <textarea aria-label="Decoded value" rows={3} readOnly value={decoded.text} />
+              <textarea aria-label="Decoded value" rows={6} readOnly value={data.record.text} />
               <details>
                 <summary>Stored bytes</summary>
-                <Value detail={data} place={place} isWritable={isWritable} />
+                {editor}
               </details>
             </>
           )}
-          {data.versions === undefined ? null : <Versions hex={hex} versions={data.versions} />}
+          {data.versions === undefined ? null : <Versions route={route} versions={data.versions} />}
         </>
       )}
-    </section>
+    </Panel>
   );
 }
 
-export function expiryText(expiresMs: number): string {
-  return `${expiresMs > Date.now() ? 'expires' : 'expired'} at ${time(expiresMs)}`;
-}
-
-type ValueProps = Pick<Props, 'place' | 'isWritable'> & { readonly detail: KeyDetail };
-
-function Value({ detail, place, isWritable }: ValueProps): JSX.Element {
-  const [encoding, setEncoding] = useState<Encoding>(isText(detail.value) ? 'text' : 'escaped');
-  /** The stored value from which the editor's text was derived. */
-  const [base, setBase] = useState(detail.value);
-  const [text, setText] = useState(format(detail.value, encoding));
-  const [said, setSaid] = useState('');
-  const takeNew = (): void => {
-    const shown = encoding === 'text' && !isText(detail.value) ? 'escaped' : encoding;
-    setEncoding(shown);
-    setBase(detail.value);
-    setText(format(detail.value, shown));
-  };
-  const isNew = detail.value !== base;
-  // Another client has changed the value. Show the new value, unless the user has unsaved edits.
-  useEffect(() => {
-    if (isNew && text === format(base, encoding)) takeNew();
-  });
-  const isWhole = detail.value.length === detail.valueBytes * 2;
-  const make = async (value: string | undefined): Promise<void> => {
+function Bytes(
+  props: Pick<Props, 'route' | 'place' | 'isWritable'> & { readonly detail: KeyDetail; readonly name: string },
+): JSX.Element {
+  const { route, detail, place, isWritable } = props;
+  const [chosen, setChosen] = useState<Encoding>('text');
+  const [error, setError] = useState('');
+  const [draft, setDraft] = useDraft();
+  // The version of a draft is the stored value with which it began, so the encoding stays while the user edits.
+  const mayBeText = isText(draft?.version ?? detail.value);
+  const encoding = chosen === 'text' && !mayBeText ? 'escaped' : chosen;
+  const isCut = detail.value.length < detail.valueBytes * 2;
+  const recode = (next: Encoding): void => {
     try {
-      await change('api/keys', { ...place, key: detail.key, ...(value === undefined ? {} : { value }) });
-      setBase(value ?? '');
-      if (value === undefined) setText('');
-      setSaid(value === undefined ? 'Deleted.' : 'Saved.');
-    } catch (error) {
-      setSaid(messageOf(error));
+      if (draft !== undefined) {
+        const hex = parse(draft.text, encoding);
+        if (next === 'text' && !isText(hex)) throw new Error('the edited value is not text');
+        setDraft({ ...draft, text: format(hex, next) });
+      }
+      setChosen(next);
+      setError('');
+    } catch (problem) {
+      setError(messageOf(problem));
     }
   };
-  const save = (): void => {
-    try {
-      void make(parse(text, encoding));
-    } catch (error) {
-      setSaid(messageOf(error));
-    }
-  };
-  const recode = (next: string): void => {
-    try {
-      setText(format(parse(text, encoding), next as Encoding));
-      setEncoding(next as Encoding);
-      setSaid('');
-    } catch (error) {
-      setSaid(messageOf(error));
-    }
-  };
+  const write = (_: string, text?: string): Promise<unknown> =>
+    change('api/keys', { ...place, key: detail.key, ...(text !== undefined && { value: parse(text, encoding) }) });
   return (
     <>
       <Choice
         label="Value encoding"
         value={encoding}
-        options={ENCODINGS.filter((value) => value !== 'text' || isText(detail.value)).map((value) => ({
-          value,
-          text: value,
-        }))}
-        onChange={recode}
+        options={ENCODINGS.filter((value) => value !== 'text' || mayBeText).map((value) => ({ value, text: value }))}
+        onChange={(value) => recode(value as Encoding)}
       />
-      <textarea
-        aria-label="Value"
-        rows={6}
-        spellcheck={false}
-        readOnly={!isWritable || !isWhole}
-        value={text}
-        onInput={(event) => setText(event.currentTarget.value)}
+      {error === '' ? null : <p role="alert">{error}</p>}
+      <Editor
+        name={shorten(props.name, 200)}
+        stored={{ text: format(detail.value, encoding), version: detail.value }}
+        draft={[draft, setDraft]}
+        exists={detail.found}
+        isWritable={isWritable && detail.readOnly === undefined}
+        isCut={isCut}
+        write={write}
       />
-      {isWhole ? null : <p class="quiet">Only the first {bytes(detail.value.length / 2)} are shown.</p>}
-      {isWritable ? (
-        <p class="controls">
-          <button type="button" disabled={!isWhole} onClick={save}>
-            Save
-          </button>
-          <button type="button" class="danger" disabled={!detail.found} onClick={() => void make(undefined)}>
-            Delete
-          </button>
-        </p>
-      ) : (
+      {isCut ? (
         <p class="quiet">
-          To edit keys,{' '}
-          <a href={linkTo('settings', { find: 'dashboard.allow-writes' })}>enable writes in the settings</a>.
-        </p>
-      )}
-      {isNew && said === '' ? (
-        <p class="note warn">
-          The value has changed since you started editing.{' '}
-          <button type="button" onClick={takeNew}>
-            Load the new value
-          </button>
+          Only the first {bytes(detail.value.length / 2)} are shown.{' '}
+          <a href={linkFrom(route, { whole: 'value' })}>Show all</a>
         </p>
       ) : null}
-      <p role="status">{said}</p>
+      {detail.readOnly === undefined ? null : <p class="quiet">The bytes are read-only: {detail.readOnly}.</p>}
+      {detail.readOnly !== undefined || isWritable ? null : <EnableWrites purpose="edit keys" />}
     </>
   );
 }
 
-function Versions(props: { readonly hex: string; readonly versions: NonNullable<KeyDetail['versions']> }): JSX.Element {
-  const { hex, versions } = props;
+function Versions({
+  route,
+  versions,
+}: {
+  readonly route: Route;
+  readonly versions: readonly KeyVersion[];
+}): JSX.Element {
   return (
     <>
       <h3>Versions</h3>
@@ -178,7 +161,7 @@ function Versions(props: { readonly hex: string; readonly versions: NonNullable<
               <th scope="row">{time(version.committedMs)}</th>
               <td>{version.kind}</td>
               <td>
-                <code>{version.value === undefined ? '' : shorten(showValue(hex, version.value), 60)}</code>
+                <Value shown={shownBytes(version)} whole={linkFrom(route, { whole: version.commitTs })} />
               </td>
               <td>{version.commitTs}</td>
               <td>{version.startTs}</td>

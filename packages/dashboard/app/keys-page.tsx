@@ -1,15 +1,17 @@
-/** The key browser: pages of keys and values, the details of one key, and editing if the settings allow it. */
+/** The browser of stored bytes: pages of keys and values, the details of one key, and editing if the settings allow it. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { APPLICATION_PREFIX, type KeyMode, type KeyPage, type KeySpaces, type Pair } from '../src/api.ts';
-import { bytes, time } from './format.ts';
+import { entryParams } from './entries-page.tsx';
+import { bytes, expiryText, time } from './format.ts';
 import { KeyField, MODES } from './key-field.tsx';
-import { applicationValue, type TableNames, tableKey } from './key-formats.ts';
-import { shorten, showKey, showValue } from './key-text.ts';
-import { expiryText, KeyView } from './key-view.tsx';
+import { type TableNames, tableKey } from './key-formats.ts';
+import { shorten, showKey } from './key-text.ts';
+import { KeyView, shownBytes } from './key-view.tsx';
 import { useLive } from './live.ts';
-import { Choice, Select, State, Table } from './parts.tsx';
-import { adjust, go, linkTo, type Route } from './route.ts';
+import { Choice, Select, State, Table, Value } from './parts.tsx';
+import { adjust, go, linkFrom, linkTo, type Route } from './route.ts';
+import { rowParams } from './row-link.ts';
 import { useTableNames } from './tables-page.tsx';
 
 const EVERY_MS = 10_000;
@@ -64,32 +66,34 @@ function Keys({ route, spaces }: { readonly route: Route; readonly spaces: KeySp
           button="Go"
           mode={mode}
           isTuple={isTuple}
-          onKey={(hex, keyMode) => go(route, { mode: keyMode, from: hex, key: hex })}
+          onKey={(hex, keyMode) => go(route, { mode: keyMode, from: hex, key: hex, whole: undefined })}
+          onTuple={(text) => {
+            location.hash = linkTo('entries', { keyspace, ...entryParams(text) });
+          }}
         />
       </div>
       {key === null ? null : (
         <KeyView
           key={`${query} ${key}`}
           hex={key}
-          query={query}
+          route={route}
           names={names}
           place={{ mode, ...(keyspace === undefined ? {} : { keyspace: Number(keyspace) }) }}
           isWritable={spaces.writable}
-          onClose={() => go(route, { key: undefined })}
         />
       )}
       <State live={live} empty={data?.pairs.length === 0 ? 'No keys in this range.' : undefined} />
       {data === undefined || data.pairs.length === 0 ? null : (
         <Table label="Keys" heads={['Key', 'Value', 'Size']}>
           {data.pairs.map((pair) => (
-            <tr key={pair.key}>
+            <tr key={pair.key} class={pair.key === key ? 'selected' : undefined}>
               <th scope="row">
-                <a href={linkTo('keys', { ...Object.fromEntries(params), key: pair.key })}>
+                <a class="listed-key" href={linkFrom(route, { key: pair.key, whole: undefined })}>
                   <code>{shorten(showKey(pair.key, names), 80)}</code>
                 </a>
               </th>
               <td>
-                <ListedValue pair={pair} names={names} keyspace={keyspace} />
+                <ListedValue route={route} pair={pair} names={names} keyspace={keyspace} />
               </td>
               <td>{pair.lock === undefined ? bytes(pair.valueBytes) : ''}</td>
             </tr>
@@ -97,34 +101,31 @@ function Keys({ route, spaces }: { readonly route: Route; readonly spaces: KeySp
         </Table>
       )}
       <p class="controls pages">
-        {from === '' ? null : (
-          <a href={linkTo('keys', { ...Object.fromEntries(params), mode, from: '' })}>First page</a>
-        )}
-        {data?.next === undefined ? null : (
-          <a href={linkTo('keys', { ...Object.fromEntries(params), from: data.next })}>Next page</a>
-        )}
+        {from === '' ? null : <a href={linkFrom(route, { mode, from: '' })}>First page</a>}
+        {data?.next === undefined ? null : <a href={linkFrom(route, { from: data.next })}>Next page</a>}
       </p>
     </>
   );
 }
 
 function ListedValue(props: {
+  readonly route: Route;
   readonly pair: Pair;
   readonly names: TableNames;
   readonly keyspace: string | undefined;
 }): JSX.Element {
-  const { key, value, valueBytes, lock } = props.pair;
+  const { key, record, lock } = props.pair;
   if (lock !== undefined) return <>{`locked by transaction ${lock.startTs} since ${time(lock.startedMs)}`}</>;
   const row = tableKey(key);
   const table = row?.isRow === true ? props.names.own.get(row.tableId) : undefined;
-  if (table !== undefined) return <a href={linkTo('tables', { keyspace: props.keyspace, table })}>a row of {table}</a>;
-  const expiresMs = applicationValue(key, value)?.expiresMs;
-  const text = showValue(key, value);
-  // The end of a truncated value is not known.
-  const shown = value.length < 2 * valueBytes ? `${text.slice(0, 80)}…` : shorten(text, 80);
+  if (row !== undefined && table !== undefined) {
+    const link = linkTo('tables', { keyspace: props.keyspace, table: table.name, ...rowParams(table, row.columns) });
+    return <a href={link}>a row of {table.name}</a>;
+  }
   return (
     <>
-      <code>{shown}</code> {expiresMs === undefined ? null : <small>{expiryText(expiresMs)}</small>}
+      <Value shown={shownBytes(props.pair)} whole={linkFrom(props.route, { key, whole: 'value' })} />
+      {record?.expiresMs === undefined ? null : <small>{expiryText(record.expiresMs)}</small>}
     </>
   );
 }

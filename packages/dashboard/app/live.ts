@@ -4,7 +4,7 @@ import { CHANGE_HEADER } from '../src/api.ts';
 import { authorization, refused } from './login.tsx';
 
 export interface Live<T> {
-  /** The last successful response. It is kept while the next request is in flight or fails. */
+  /** The last successful response. It is kept while the same request is repeated or fails, but never shown for another one. */
   readonly data: T | undefined;
   /** The error of the last request, if it failed. */
   readonly error: string | undefined;
@@ -12,7 +12,17 @@ export interface Live<T> {
 
 /** Maximum fraction of the time spent waiting for responses. A large, slow cluster is therefore polled less often. */
 const BUSY_SHARE = 0.05;
+/** Slow responses delay the next request by at most this long, because their cause may be an outage that has ended. */
+const BACKOFF_MS_MAX = 10_000;
+/** The delay after a failure of the cluster or the network. */
+const RETRY_MS = 2000;
 const TIMEOUT_MS = 20_000;
+
+/** PD has rejected the request itself, so a quick retry would not help. */
+class RejectedError extends Error {}
+
+/** Repeats the request of each mounted {@link useLive}. */
+const pollers = new Set<() => Promise<void>>();
 
 async function ask<T>(path: string, init: RequestInit = {}): Promise<T> {
   const headers = { ...authorization(), ...init.headers };
@@ -25,8 +35,9 @@ async function ask<T>(path: string, init: RequestInit = {}): Promise<T> {
     answer = text;
   }
   if (response.status === 401) refused(String(answer));
-  if (!response.ok) throw new Error(typeof answer === 'string' && answer !== '' ? answer : `HTTP ${response.status}`);
-  return answer as T;
+  if (response.ok) return answer as T;
+  const message = typeof answer === 'string' && answer !== '' ? answer : `HTTP ${response.status}`;
+  throw response.status < 500 ? new RejectedError(message) : new Error(message);
 }
 
 export function messageOf(error: unknown): string {
@@ -34,46 +45,61 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Polls `path`, which is relative to `/dashboard/`. If `path` is undefined, no request is sent. */
-export function useLive<T>(path: string | undefined, everyMs = 5000): Live<T> {
-  const [state, setState] = useState<Live<T>>({ data: undefined, error: undefined });
+/**
+ * Polls `path`, which is relative to `/dashboard/`. If `path` is undefined, no request is sent. Paths with the same
+ * `subject` request the same view, so the response to one is shown until the next has arrived.
+ */
+export function useLive<T>(path: string | undefined, everyMs = 5000, subject = path): Live<T> {
+  const [state, setState] = useState<Live<T> & { readonly subject: string | undefined }>();
   useEffect(() => {
-    if (path === undefined) {
-      setState({ data: undefined, error: undefined });
-      return;
-    }
+    if (path === undefined) return;
     let timer = 0;
-    let stopped = false;
-    const look = async (): Promise<void> => {
-      const startMs = performance.now();
-      // Skip the request while the tab is hidden. `onShown` polls as soon as it is visible again.
-      if (!document.hidden) {
-        try {
-          const data = await ask<T>(path);
-          if (!stopped) setState({ data, error: undefined });
-        } catch (error) {
-          if (!stopped) setState(({ data }) => ({ data, error: messageOf(error) }));
-        }
-      }
-      if (stopped) return;
-      timer = setTimeout(() => void look(), Math.max(everyMs, (performance.now() - startMs) / BUSY_SHARE));
-    };
-    const onShown = (): void => {
+    /** Counts the requests. Only the response to the last one is used. */
+    let latest = 0;
+    const poll = async (): Promise<void> => {
+      clearTimeout(timer);
+      // The event `visibilitychange` resumes the polling.
       if (document.hidden) return;
-      clearTimeout(timer);
-      void look();
+      const [request, startMs] = [++latest, performance.now()];
+      let delayMs = everyMs;
+      try {
+        const data = await ask<T>(path);
+        if (request !== latest) return;
+        setState({ subject, data, error: undefined });
+        delayMs = Math.max(everyMs, Math.min(BACKOFF_MS_MAX, (performance.now() - startMs) / BUSY_SHARE));
+      } catch (error) {
+        if (request !== latest) return;
+        setState((old) => ({
+          subject,
+          data: old?.subject === subject ? old?.data : undefined,
+          error: messageOf(error),
+        }));
+        if (!(error instanceof RejectedError)) delayMs = RETRY_MS;
+      }
+      timer = setTimeout(() => void poll(), delayMs);
     };
-    void look();
-    document.addEventListener('visibilitychange', onShown);
+    void poll();
+    pollers.add(poll);
+    document.addEventListener('visibilitychange', poll);
     return () => {
-      stopped = true;
+      latest++;
       clearTimeout(timer);
-      document.removeEventListener('visibilitychange', onShown);
+      pollers.delete(poll);
+      document.removeEventListener('visibilitychange', poll);
     };
-  }, [path, everyMs]);
-  return state;
+  }, [path, everyMs, subject]);
+  return state !== undefined && state.subject === subject ? state : { data: undefined, error: undefined };
 }
 
+/** Sends a change, and then reloads the data of the page. If the change succeeds, this also waits for the new data. */
 export async function change(path: string, body: unknown): Promise<unknown> {
-  return await ask(path, { method: 'POST', headers: { [CHANGE_HEADER]: '1' }, body: JSON.stringify(body) });
+  const reload = (): Promise<unknown> => Promise.all(Array.from(pollers, (poll) => poll()));
+  try {
+    const response = await ask(path, { method: 'POST', headers: { [CHANGE_HEADER]: '1' }, body: JSON.stringify(body) });
+    await reload();
+    return response;
+  } catch (error) {
+    void reload();
+    throw error;
+  }
 }

@@ -50,9 +50,7 @@ export function LocksPage({ route }: { readonly route: Route }): JSX.Element {
                 <tr key={`${wait.transaction} ${wait.key}`}>
                   <th scope="row">{wait.transaction}</th>
                   <td>{wait.waitsFor}</td>
-                  <td>
-                    <code>{shorten(showKey(wait.key, names), 100)}</code>
-                  </td>
+                  <td>{keyLink(wait.key)}</td>
                   <td>{span(wait.waitedMs)}</td>
                   <td>{wait.storeId}</td>
                 </tr>

@@ -2,6 +2,8 @@
 
 import { type ComponentType, type JSX, render } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
+import { Outcomes } from './actions.tsx';
+import { EntriesPage } from './entries-page.tsx';
 import { EventsPage } from './events-page.tsx';
 import { HeatPage } from './heat-page.tsx';
 import { KeysPage } from './keys-page.tsx';
@@ -30,9 +32,10 @@ const PAGES: readonly [Page, ...Page[]] = [
   { name: 'heat', title: 'Heat map', Content: HeatPage },
   { name: 'regions', title: 'Regions', Content: RegionsPage },
   { name: 'moves', title: 'Operators', Content: MovesPage },
-  { name: 'keys', title: 'Keys', Content: KeysPage },
+  { name: 'entries', title: 'Entries', Content: EntriesPage },
   { name: 'tables', title: 'Tables', Content: TablesPage },
   { name: 'queues', title: 'Queues', Content: QueuesPage },
+  { name: 'keys', title: 'Keys', Content: KeysPage },
   { name: 'locks', title: 'Locks', Content: LocksPage },
   { name: 'slow', title: 'Slow requests', Content: SlowPage },
   { name: 'profiles', title: 'Flame graphs', Content: ProfilesPage },
@@ -85,6 +88,7 @@ function Console(): JSX.Element {
         ) : (
           <Login why={refusal} onDone={() => setRefusal(undefined)} />
         )}
+        <Outcomes />
       </main>
     </>
   );

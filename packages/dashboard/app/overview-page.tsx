@@ -1,6 +1,6 @@
 /** The overview page: cluster health, problems with their remedies, the load of the last hour, and the stores. */
 import type { JSX } from 'preact';
-import type { Leaving, Overview, Problem, StoreRow } from '../src/api.ts';
+import { type Leaving, type Overview, type Problem, REGIONS_NOT_CHECKED, type StoreRow } from '../src/api.ts';
 import { bytes, count, latency, percent, perSecond, rate, span, time } from './format.ts';
 import { useLive } from './live.ts';
 import { errorRate, LoadCharts } from './load-charts.tsx';
@@ -29,7 +29,7 @@ export function OverviewPage({ route }: { readonly route: Route }): JSX.Element 
   return (
     <>
       <State live={live} />
-      <Problems problems={data.problems} subject={isEmbedded ? 'database' : 'cluster'} />
+      <Problems problems={data.problems} hasStores={totals.up > 0} subject={isEmbedded ? 'database' : 'cluster'} />
       <dl class="tiles">
         <Tile name="Stores up" value={`${totals.up} of ${storeIds.length}`} />
         <Tile name="Data" value={bytes(totals.usedBytes)} more="including replicas" />
@@ -115,20 +115,30 @@ function Tile({
   );
 }
 
-function Problems(props: { readonly problems: readonly Problem[]; readonly subject: string }): JSX.Element {
+function Problems(props: {
+  readonly problems: readonly Problem[];
+  readonly hasStores: boolean;
+  readonly subject: string;
+}): JSX.Element {
   const { problems, subject } = props;
-  if (problems.length === 0) return <p class="note good">The {subject} is healthy.</p>;
   return (
-    <ul class="problems" aria-label="Problems">
-      {problems.map(({ level, what, todo, link }) => (
-        <li key={what} class={level}>
-          <b>{LEVELS[level]}</b>
-          <span>
-            <strong>{what}</strong> {todo} {link === undefined ? null : <a href={link}>Show</a>}
-          </span>
-        </li>
-      ))}
-    </ul>
+    <>
+      {props.hasStores && problems.every(({ level, what }) => level === 'info' && what !== REGIONS_NOT_CHECKED) ? (
+        <p class="note good">The {subject} is healthy.</p>
+      ) : null}
+      {problems.length === 0 ? null : (
+        <ul class="problems" aria-label="Problems">
+          {problems.map(({ level, what, todo, link }) => (
+            <li key={what} class={level}>
+              <b>{LEVELS[level]}</b>
+              <span>
+                <strong>{what}</strong> {todo} {link === undefined ? null : <a href={link}>Show</a>}
+              </span>
+            </li>
+          ))}
+        </ul>
+      )}
+    </>
   );
 }
 

@@ -1,6 +1,7 @@
 /** Components that several pages share. */
 import type { ComponentChildren, JSX } from 'preact';
-import { useId } from 'preact/hooks';
+import { useEffect, useId, useRef } from 'preact/hooks';
+import type { Shown } from '../src/api.ts';
 import type { Live } from './live.ts';
 
 /** Shows the loading, error or empty state of a polled request. */
@@ -21,6 +22,48 @@ export function State({
   }
   if (live.data === undefined) return <p class="note">Loading…</p>;
   return empty === undefined ? null : <p class="note">{empty}</p>;
+}
+
+/** A value in a list. `whole` is the link that opens it if it is truncated. */
+export function Value({ shown, whole }: { readonly shown: Shown; readonly whole: string }): JSX.Element {
+  return (
+    <div class="value">
+      <code>{shown.text}</code>
+      {shown.isCut ? (
+        <>
+          … <a href={whole}>Show all</a>
+        </>
+      ) : null}
+    </div>
+  );
+}
+
+/** The details of an item of a list. They open next to the list, wherever it is scrolled, and take the focus. */
+export function Panel(props: {
+  readonly label: string;
+  readonly title: ComponentChildren;
+  readonly onClose: () => void;
+  readonly children: ComponentChildren;
+}): JSX.Element {
+  const panel = useRef<HTMLElement>(null);
+  useEffect(() => {
+    const opener = document.activeElement as HTMLElement | null;
+    panel.current?.focus({ preventScroll: true });
+    return () => {
+      if (opener?.tagName === 'A') opener.focus({ preventScroll: true });
+    };
+  }, []);
+  return (
+    <section ref={panel} class="card panel" aria-label={props.label} tabIndex={-1}>
+      <div class="heading">
+        <h2>{props.title}</h2>
+        <button type="button" onClick={props.onClose}>
+          Close
+        </button>
+      </div>
+      {props.children}
+    </section>
+  );
 }
 
 /** A table that scrolls in its own box on narrow screens. */

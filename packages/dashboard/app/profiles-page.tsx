@@ -5,7 +5,7 @@ import { FlameGraph } from './flame-graph.tsx';
 import { localTime } from './format.ts';
 import { useLive } from './live.ts';
 import { Choice, Select, State } from './parts.tsx';
-import { go, type Route } from './route.ts';
+import { go, queryOf, type Route } from './route.ts';
 
 const KINDS = [
   { value: 'cpu', text: 'CPU' },
@@ -22,13 +22,11 @@ export function ProfilesPage({ route }: { readonly route: Route }): JSX.Element 
   const { params } = route;
   const { storeIds, isEmbedded = false } = useLive<Overview>('api/overview', EVERY_MS).data ?? {};
   const store = params.get('store') ?? String(storeIds?.[0] ?? 0);
-  const [kind, minutes, until] = [params.get('kind') ?? 'cpu', params.get('minutes') ?? '5', params.get('until') ?? ''];
-  const query = new URLSearchParams({
-    store,
-    kind,
-    minutes,
-    ...(until === '' ? {} : { until: String(Date.parse(until)) }),
-  });
+  const [kind, minutes] = [params.get('kind') ?? 'cpu', params.get('minutes') ?? '5'];
+  // The URL has the time in UTC, so that a link shows the same period in every time zone.
+  const untilMs = Date.parse(params.get('until') ?? '') || undefined;
+  const until = untilMs === undefined ? '' : localTime(untilMs);
+  const query = queryOf({ store, kind, minutes, until: untilMs });
   const live = useLive<Flame>(storeIds === undefined || isEmbedded ? undefined : `api/flame?${query}`, EVERY_MS);
   const { data } = live;
   if (isEmbedded) {
@@ -48,9 +46,14 @@ export function ProfilesPage({ route }: { readonly route: Route }): JSX.Element 
             ...(storeIds ?? []).map((id) => ({ value: String(id), text: `store ${id}` })),
             { value: '0', text: 'placement driver' },
           ]}
-          onChange={(value) => go(route, { store: value })}
+          onChange={(value) => go(route, { store: value, zoom: undefined })}
         />
-        <Choice label="Profile" value={kind} options={KINDS} onChange={(value) => go(route, { kind: value })} />
+        <Choice
+          label="Profile"
+          value={kind}
+          options={KINDS}
+          onChange={(value) => go(route, { kind: value, zoom: undefined })}
+        />
         <Choice label="Duration" value={minutes} options={SPANS} onChange={(value) => go(route, { minutes: value })} />
         <span class="field">
           <label for="profiles-until">Until</label>
@@ -59,18 +62,26 @@ export function ProfilesPage({ route }: { readonly route: Route }): JSX.Element 
             type="datetime-local"
             value={until}
             max={localTime(Date.now())}
-            onChange={(event) => go(route, { until: event.currentTarget.value })}
+            onChange={(event) => go(route, { until: new Date(event.currentTarget.value).toJSON() ?? undefined })}
           />
           {until === '' ? 'now' : null}
         </span>
       </div>
       <State live={live} />
-      {data === undefined ? null : <Graph flame={data} kind={kind} />}
+      {data === undefined ? null : <Graph route={route} flame={data} kind={kind} />}
     </>
   );
 }
 
-function Graph({ flame, kind }: { readonly flame: Flame; readonly kind: string }): JSX.Element {
+function Graph({
+  route,
+  flame,
+  kind,
+}: {
+  readonly route: Route;
+  readonly flame: Flame;
+  readonly kind: string;
+}): JSX.Element {
   const { state, why, root, found, used } = flame;
   if (state === 'older') return <p class="note">This store runs an older version that does not record profiles.</p>;
   if (state !== 'ok') return <p class="note warn">Failed to load profiles: {why}.</p>;
@@ -83,7 +94,7 @@ function Graph({ flame, kind }: { readonly flame: Flame; readonly kind: string }
   }
   return (
     <>
-      <FlameGraph root={root} isBytes={kind === 'heap'} />
+      <FlameGraph route={route} root={root} isBytes={kind === 'heap'} />
       {used < found ? (
         <p class="quiet">
           Based on {used} of {found} profiles, sampled evenly over the period.

@@ -1,11 +1,12 @@
 /** The queues of the key-value API: the counts of each, and the jobs and repeating jobs of the selected one. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useId } from 'preact/hooks';
 import type { JobChange, JobState, KeySpaces, QueueJobs, Queues } from '../src/api.ts';
+import { ActionButton, EnableWrites } from './actions.tsx';
 import { count, time } from './format.ts';
-import { change, messageOf, useLive } from './live.ts';
-import { Choice, Select, State, Table } from './parts.tsx';
-import { go, linkTo, type Route } from './route.ts';
+import { change, useLive } from './live.ts';
+import { Choice, Select, State, Table, Value } from './parts.tsx';
+import { go, linkTo, queryOf, type Route, useDefaults } from './route.ts';
 
 const STATES: readonly { readonly value: JobState; readonly text: string }[] = [
   { value: 'waiting', text: 'Waiting' },
@@ -15,22 +16,20 @@ const STATES: readonly { readonly value: JobState; readonly text: string }[] = [
 ];
 
 /** The parameters that identify a queue, in links and in requests. */
-type QueueParams = { readonly keyspace?: string; readonly namespace: string; readonly queue: string };
+type QueueParams = { readonly keyspace?: string; readonly app: string; readonly queue: string };
 
 export function QueuesPage({ route }: { readonly route: Route }): JSX.Element {
   const spaces = useLive<KeySpaces>('api/keys/spaces', 60_000);
-  // The number of changes is part of each request, so that a change is shown at once.
-  const [changes, setChanges] = useState(0);
   const { keyspaces = [], writable = false } = spaces.data ?? {};
   const keyspace = keyspaces[0] && (route.params.get('keyspace') ?? String(keyspaces[0].id));
   const scope: { readonly keyspace?: string } = keyspace === undefined ? {} : { keyspace };
-  const live = useLive<Queues>(
-    spaces.data && `api/queues?${new URLSearchParams({ ...scope, changes: String(changes) })}`,
-  );
-  if (spaces.data === undefined) return <State live={spaces} />;
+  const live = useLive<Queues>(spaces.data && `api/queues?${queryOf(scope)}`);
   const queues = live.data?.queues ?? [];
   const queue = route.params.get('queue') ?? queues[0]?.name;
-  const namespace = route.params.get('namespace') ?? queues.find(({ name }) => name === queue)?.namespace ?? 'default';
+  const app =
+    route.params.get('app') ?? queues.find(({ name }) => name === queue)?.app ?? (live.data && queue && 'default');
+  useDefaults(route, { app, queue });
+  if (spaces.data === undefined) return <State live={spaces} />;
   return (
     <>
       {keyspace === undefined ? null : (
@@ -40,7 +39,7 @@ export function QueuesPage({ route }: { readonly route: Route }): JSX.Element {
             value={keyspace}
             options={keyspaces.map(({ id, name }) => ({ value: String(id), text: name }))}
             onChange={(value) =>
-              go(route, { keyspace: value, namespace: undefined, queue: undefined, cursor: undefined })
+              go(route, { keyspace: value, app: undefined, queue: undefined, job: undefined, cursor: undefined })
             }
           />
         </div>
@@ -52,14 +51,14 @@ export function QueuesPage({ route }: { readonly route: Route }): JSX.Element {
         }
       />
       {queues.length === 0 ? null : (
-        <Table label="Queues" heads={['Queue', 'Namespace', ...STATES.map(({ text }) => text)]}>
+        <Table label="Queues" heads={['Queue', 'App', ...STATES.map(({ text }) => text)]}>
           {queues.map((one, i) => (
             <tr key={i}>
               <th scope="row">
-                <a href={linkTo('queues', { ...scope, namespace: one.namespace, queue: one.name })}>{one.name}</a>
+                <a href={linkTo('queues', { ...scope, app: one.app, queue: one.name })}>{one.name}</a>
                 {one.isPaused ? ' (paused)' : null}
               </th>
-              <td>{one.namespace}</td>
+              <td>{one.app}</td>
               {STATES.map(({ value }) => (
                 <td key={value}>{`${count(one.counts[value])}${one.capped.includes(value) ? '+' : ''}`}</td>
               ))}
@@ -68,14 +67,12 @@ export function QueuesPage({ route }: { readonly route: Route }): JSX.Element {
         </Table>
       )}
       {live.data?.isPartial ? <p class="note warn">Only the first queues are listed.</p> : null}
-      {queue === undefined ? null : (
+      {queue === undefined || app === undefined ? null : (
         <Jobs
-          key={JSON.stringify([keyspace, namespace, queue])}
+          key={JSON.stringify([keyspace, app, queue])}
           route={route}
-          params={{ ...scope, namespace, queue }}
+          params={{ ...scope, app, queue }}
           isWritable={writable}
-          changes={changes}
-          onChange={() => setChanges((before) => before + 1)}
         />
       )}
     </>
@@ -86,32 +83,27 @@ function Jobs(props: {
   readonly route: Route;
   readonly params: QueueParams;
   readonly isWritable: boolean;
-  readonly changes: number;
-  readonly onChange: () => void;
 }): JSX.Element {
   const { route, params, isWritable } = props;
-  const [status, setStatus] = useState('');
-  const [state, cursor] = [route.params.get('state') ?? '', route.params.get('cursor') ?? ''];
-  const live = useLive<QueueJobs>(
-    `api/queues/jobs?${new URLSearchParams({ ...params, state, cursor, changes: String(props.changes) })}`,
-  );
+  const fieldId = useId();
+  const [state, cursor, wanted] = ['state', 'cursor', 'job'].map((name) => route.params.get(name) ?? '');
+  const live = useLive<QueueJobs>(`api/queues/jobs?${queryOf({ ...params, state, cursor, job: wanted })}`);
   const { jobs = [], repeats = [], next } = live.data ?? {};
-  const submit = async (label: string, body: JobChange): Promise<void> => {
-    if (body.action !== 'revive' && !confirm(`${label} ${body.id}? This cannot be undone.`)) return;
-    const outcome = await change(`api/queues/jobs?${new URLSearchParams(params)}`, body).then(() => 'done', messageOf);
-    setStatus(`${label} ${body.id}: ${outcome}.`);
-    props.onChange();
+  const find = (event: Event): void => {
+    event.preventDefault();
+    const job = String(new FormData(event.currentTarget as HTMLFormElement).get('job')).trim();
+    go(route, { job, state: undefined, cursor: undefined });
   };
-  const button = (label: string, action: JobChange['action'], id: string): JSX.Element => (
-    <button
-      type="button"
-      class={action === 'revive' ? undefined : 'danger'}
-      aria-label={`${label} ${id}`}
-      disabled={!isWritable}
-      onClick={() => void submit(label, { action, id })}
-    >
-      {label}
-    </button>
+  const button = (text: string, action: JobChange['action'], id: string): JSX.Element => (
+    <ActionButton
+      key={action}
+      text={text}
+      subject={id}
+      question={action === 'revive' ? undefined : `${text} ${id}?`}
+      done={`${text} ${id}: done.`}
+      isDisabled={!isWritable}
+      action={() => change(`api/queues/jobs?${queryOf(params)}`, { action, id } satisfies JobChange)}
+    />
   );
   return (
     <>
@@ -119,12 +111,19 @@ function Jobs(props: {
       <div class="controls">
         <Choice
           label="State"
-          value={state}
+          value={state ?? ''}
           options={[{ value: '', text: 'All' }, ...STATES]}
-          onChange={(value) => go(route, { ...params, state: value, cursor: undefined })}
+          onChange={(value) => go(route, { ...params, state: value, cursor: undefined, job: undefined })}
         />
+        <form class="controls" onSubmit={find}>
+          <span class="field" key={wanted}>
+            <label for={fieldId}>Job ID</label>
+            <input id={fieldId} name="job" defaultValue={wanted} placeholder="any" spellcheck={false} />
+          </span>
+          <button type="submit">Find</button>
+        </form>
       </div>
-      <State live={live} empty={jobs.length === 0 ? 'No jobs.' : undefined} />
+      <State live={live} empty={jobs.length > 0 ? undefined : wanted ? 'No job has this ID.' : 'No jobs.'} />
       {jobs.length === 0 ? null : (
         <Table
           label="Jobs"
@@ -138,7 +137,9 @@ function Jobs(props: {
               <td>{job.state}</td>
               <td>{job.dueMs === undefined ? '' : time(job.dueMs)}</td>
               <td>{job.attempts}</td>
-              <td class="value">{job.value}</td>
+              <td>
+                <Value shown={job.value} whole={linkTo('queues', { ...params, job: job.id })} />
+              </td>
               <td class="value">
                 {job.failedMs === undefined ? job.error : `${time(job.failedMs)}: ${job.error}`}
                 {(job.stack ?? job.cause) === undefined ? null : (
@@ -165,7 +166,6 @@ function Jobs(props: {
         {cursor === '' ? null : <a href={linkTo('queues', { ...params, state })}>First page</a>}
         {next === undefined ? null : <a href={linkTo('queues', { ...params, state, cursor: next })}>Next page</a>}
       </p>
-      <p role="status">{status}</p>
       {repeats.length === 0 ? null : (
         <Table label="Repeating jobs" heads={['Repeating job', 'Schedule', 'Next occurrence', 'Actions']}>
           {repeats.map(({ name, schedule, nextMs }) => (
@@ -180,12 +180,7 @@ function Jobs(props: {
           ))}
         </Table>
       )}
-      {isWritable ? null : (
-        <p class="quiet">
-          To change jobs,{' '}
-          <a href={linkTo('settings', { find: 'dashboard.allow-writes' })}>enable writes in the settings</a>.
-        </p>
-      )}
+      {isWritable ? null : <EnableWrites purpose="change jobs" />}
     </>
   );
 }

@@ -1,13 +1,12 @@
 /** The regions page: where replicas and leaders are placed, and why a region is or is not being scheduled. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import type { KeyMode, Overview, RegionDetail, RegionList } from '../src/api.ts';
 import { count, rate } from './format.ts';
 import { KeyField } from './key-field.tsx';
 import type { TableNames } from './key-formats.ts';
 import { showRange, toBoundary } from './key-text.ts';
 import { useLive } from './live.ts';
-import { Select, State, Table } from './parts.tsx';
+import { Panel, Select, State, Table } from './parts.tsx';
 import { plural } from './plural.ts';
 import { OperatorTable, Peers } from './region-parts.tsx';
 import { go, linkTo, type Route } from './route.ts';
@@ -23,16 +22,18 @@ const SORTS = [
 export function RegionsPage({ route }: { readonly route: Route }): JSX.Element {
   const { params } = route;
   const of = (name: string): string => params.get(name) ?? '';
-  const [limit, setLimit] = useState(100);
-  const query = new URLSearchParams({ limit: String(limit) });
+  const limit = Number(of('limit')) || 100;
+  const query = new URLSearchParams();
   for (const name of ['store', 'state', 'sort', 'from', 'to']) if (of(name) !== '') query.set(name, of(name));
-  const live = useLive<RegionList>(`api/regions?${query}`);
+  const live = useLive<RegionList>(`api/regions?${query}&limit=${limit}`, 5000, String(query));
   const storeIds = useLive<Overview>('api/overview', 60_000).data?.storeIds ?? [];
   const { data } = live;
   const names = useNamesFor(data?.regions.flatMap(({ startKey, endKey }) => [startKey, endKey]));
   return (
     <>
-      {of('id') === '' ? null : <Detail id={of('id')} names={names} onClose={() => go(route, { id: undefined })} />}
+      {of('id') === '' ? null : (
+        <Detail key={of('id')} id={of('id')} names={names} onClose={() => go(route, { id: undefined })} />
+      )}
       <div class="controls">
         <Select
           label="Store"
@@ -69,7 +70,7 @@ export function RegionsPage({ route }: { readonly route: Route }): JSX.Element {
           </p>
           <Rows route={route} list={data} names={names} />
           {data.matching > data.regions.length && limit < 1000 ? (
-            <button type="button" onClick={() => setLimit(1000)}>
+            <button type="button" onClick={() => go(route, { limit: 1000 })}>
               Show more
             </button>
           ) : null}
@@ -130,13 +131,7 @@ function Detail({
   const live = useLive<RegionDetail>(`api/regions/${encodeURIComponent(id)}`, 2000);
   const { data } = live;
   return (
-    <section class="card" aria-label={`Region ${id}`}>
-      <h2>
-        Region {id}{' '}
-        <button type="button" onClick={onClose}>
-          Close
-        </button>
-      </h2>
+    <Panel label={`Region ${id}`} title={`Region ${id}`} onClose={onClose}>
       <State live={live} />
       {data === undefined ? null : (
         <>
@@ -153,6 +148,6 @@ function Detail({
           {data.lastOperator === undefined ? null : <OperatorTable label="Last operator" rows={[data.lastOperator]} />}
         </>
       )}
-    </section>
+    </Panel>
   );
 }

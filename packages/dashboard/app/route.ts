@@ -23,21 +23,43 @@ export function useRoute(): Route {
 
 export type Params = Readonly<Record<string, string | number | undefined>>;
 
-/** Builds a link to a page. Empty and undefined parameters are omitted. */
-export function linkTo(page: string, params: Params = {}): string {
+/** Builds the query of a link or request. Empty and undefined parameters are omitted. */
+export function queryOf(params: Params): string {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(params)) {
     if (value !== undefined && value !== '') query.set(name, String(value));
   }
-  return query.size === 0 ? `#/${page}` : `#/${page}?${query}`;
+  return query.toString();
+}
+
+export function linkTo(page: string, params: Params = {}): string {
+  const query = queryOf(params);
+  return query === '' ? `#/${page}` : `#/${page}?${query}`;
+}
+
+/** Builds a link to the current page with changed parameters. */
+export function linkFrom({ page, params }: Route, changes: Params): string {
+  return linkTo(page, { ...Object.fromEntries(params), ...changes });
 }
 
 /** Like {@link go}, but adds no history entry. Use it for parameters that change with every keystroke. */
-export function adjust({ page, params }: Route, changes: Params): void {
-  location.replace(linkTo(page, { ...Object.fromEntries(params), ...changes }));
+export function adjust(route: Route, changes: Params): void {
+  history.replaceState(null, '', linkFrom(route, changes));
+  // The browser's own event would come later, and reset an input to the text before the next keystroke.
+  dispatchEvent(new Event('hashchange'));
 }
 
 /** Navigates to the current page with changed parameters. */
-export function go({ page, params }: Route, changes: Params): void {
-  location.hash = linkTo(page, { ...Object.fromEntries(params), ...changes });
+export function go(route: Route, changes: Params): void {
+  location.hash = linkFrom(route, changes);
+}
+
+/** Writes the selections that a page made from its data into the URL, so that they stay when the data changes. */
+export function useDefaults(route: Route, defaults: Params): void {
+  useEffect(() => {
+    const missing = Object.entries(defaults).filter(([name, value]) => value && !route.params.has(name));
+    // The user may have navigated since this render.
+    const isCurrent = linkFrom(current(), {}) === linkFrom(route, {});
+    if (missing.length > 0 && isCurrent) adjust(route, Object.fromEntries(missing));
+  });
 }

@@ -19,7 +19,11 @@ export function SlowPage({ route }: { readonly route: Route }): JSX.Element {
   const store = route.params.get('store') ?? '';
   // Round to whole minutes. Otherwise every response would change the URL and trigger another request.
   const since = (Math.floor(Date.now() / 60_000) - Number(minutes)) * 60_000;
-  const live = useLive<SlowRequests>(`api/slow?since=${since}&limit=0&store=${Number(store) || 0}`, 5000);
+  const live = useLive<SlowRequests>(
+    `api/slow?since=${since}&limit=0&store=${Number(store) || 0}`,
+    5000,
+    `${minutes} ${store}`,
+  );
   const { data } = live;
   return (
     <>
@@ -101,7 +105,7 @@ function Row({ request }: { readonly request: SlowRequest }): JSX.Element {
     <tr>
       <th scope="row">{span(durationMs)}</th>
       <td>
-        {key === undefined ? null : <code>{shorten(showKey(key))}</code>}
+        {key === undefined ? null : <code title={showKey(key)}>{shorten(showKey(key))}</code>}
         {startTs === undefined ? null : <small class="labels">transaction {startTs}</small>}
       </td>
       <td>{time(at)}</td>

@@ -5,19 +5,19 @@ import type { KeySpaces, SstSummary, TableName, TableRows } from '../src/api.ts'
 import { type TableNames, tableKey } from './key-formats.ts';
 import { splitKeyspace } from './key-text.ts';
 import { useLive } from './live.ts';
-import { Choice, Select, State, Table } from './parts.tsx';
-import { linkTo, type Params, type Route } from './route.ts';
+import { Choice, Select, State, Table, Value } from './parts.tsx';
+import { linkTo, type Params, queryOf, type Route, useDefaults } from './route.ts';
 
 const EVERY_MS = 30_000;
 
 /** Returns the names with which table keys are shown. It is empty if the user may not read the catalog. */
 export function useTableNames(keyspace: string | undefined, isNeeded: boolean): TableNames {
-  const own = useLive<SstSummary[]>(isNeeded ? `api/tables?${queryOf(keyspace)}` : undefined, EVERY_MS).data;
-  const tidb = useLive<TableName[]>(isNeeded ? `api/tables/tidb?${queryOf(keyspace)}` : undefined, EVERY_MS).data;
+  const own = useLive<SstSummary[]>(isNeeded ? `api/tables?${queryOf({ keyspace })}` : undefined, EVERY_MS).data;
+  const tidb = useLive<TableName[]>(isNeeded ? `api/tables/tidb?${queryOf({ keyspace })}` : undefined, EVERY_MS).data;
   return useMemo(
     () => ({
       keyspace,
-      own: new Map(own?.map(({ id, name }) => [id, name])),
+      own: new Map(own?.map((table) => [table.id, table])),
       tidb: new Map(tidb?.map((table) => [table.id, table])),
     }),
     [keyspace, own, tidb],
@@ -28,10 +28,6 @@ export function useTableNames(keyspace: string | undefined, isNeeded: boolean): 
 export function useNamesFor(keys: readonly string[] = []): TableNames {
   const first = keys.map(splitKeyspace).find(({ key }) => tableKey(key) !== undefined);
   return useTableNames(first?.keyspace, first !== undefined);
-}
-
-function queryOf(keyspace: string | undefined, more: Readonly<Record<string, string>> = {}): URLSearchParams {
-  return new URLSearchParams({ ...(keyspace === undefined ? {} : { keyspace }), ...more });
 }
 
 /** Navigates to another selection of rows, without the parameters of the current one. */
@@ -53,9 +49,10 @@ function Tables(props: {
   readonly keyspaces: KeySpaces['keyspaces'];
 }): JSX.Element {
   const { route, keyspace, keyspaces } = props;
-  const live = useLive<SstSummary[]>(`api/tables?${queryOf(keyspace)}`, EVERY_MS);
+  const live = useLive<SstSummary[]>(`api/tables?${queryOf({ keyspace })}`, EVERY_MS);
   const tables = live.data ?? [];
   const name = route.params.get('table') ?? tables[0]?.name;
+  useDefaults(route, { table: name });
   const table = tables.find((one) => one.name === name);
   const missing = name === undefined ? 'There are no tables. Applications create them with db.table().' : undefined;
   return (
@@ -92,9 +89,15 @@ function Rows(props: {
   const { route, keyspace, table } = props;
   const cursor = route.params.get('cursor') ?? '';
   const selection = { ...Object.fromEntries(route.params), table: table.name };
-  const live = useLive<TableRows>(`api/tables/rows?${queryOf(keyspace, selection)}`, EVERY_MS);
+  const live = useLive<TableRows>(`api/tables/rows?${queryOf({ keyspace, ...selection })}`, EVERY_MS);
   const { data } = live;
   const pageLink = (to: string): string => linkTo('tables', { keyspace, ...selection, cursor: to });
+  const rowLink = (key: readonly string[] = []): string =>
+    linkTo('tables', {
+      keyspace,
+      table: table.name,
+      ...Object.fromEntries(table.primaryKey.map((column, i) => [`where.${column}`, key[i]])),
+    });
   const head = (column: string): JSX.Element => (
     <>
       <b class="column">{column}</b>
@@ -112,8 +115,8 @@ function Rows(props: {
           {data.rows.map((row, i) => (
             <tr key={i}>
               {row.map((cell, column) => (
-                <td key={column} class="value">
-                  {cell ?? <i class="quiet">null</i>}
+                <td key={column}>
+                  <Value shown={cell} whole={rowLink(data.keys[i])} />
                 </td>
               ))}
             </tr>
@@ -174,7 +177,9 @@ function Finder(props: {
               id={`${id}-${i}`}
               name={`where.${column}`}
               defaultValue={value}
-              placeholder="any"
+              placeholder={
+                table.columns.find(({ name }) => name === column)?.type.endsWith('?') ? 'any, or null' : 'any'
+              }
               spellcheck={false}
             />
           </span>

@@ -1,6 +1,7 @@
 /**
- * The JSON types of the console's API under `/dashboard/api`. Keys and values are in hex and times are Unix
- * milliseconds. Transaction timestamps are decimal strings, because JavaScript numbers have only 53 bits.
+ * The JSON types of the console's API under `/dashboard/api`. Stored keys and values are in hex, those of
+ * applications are in the notation of `app/literal.ts`, and times are Unix milliseconds.
+ * Transaction timestamps are decimal strings, because JavaScript numbers have only 53 bits.
  */
 
 /** Write requests must carry this header, which a page of another origin cannot send. */
@@ -164,6 +165,8 @@ export interface BusyRange {
   /** The fraction of the range's requests that were reads. */
   readonly reads: number;
   readonly regionIds: readonly number[];
+  /** The stores that served the requests. */
+  readonly storeIds: readonly number[];
 }
 
 /** The hot key ranges of the last minute, hottest first. */
@@ -240,11 +243,67 @@ export interface KeyStart {
 
 export type KeyMode = 'raw' | 'txn';
 
+/** A value of an application, formatted for display. */
+export interface Shown {
+  readonly text: string;
+  /** Present if the text is only the beginning of the value. */
+  readonly isCut?: true;
+}
+
+/** A decoded record of the key-value API. */
+export interface ShownRecord extends Shown {
+  readonly expiresMs?: number;
+}
+
+export interface Apps {
+  readonly apps: readonly string[];
+  /** Whether there are more apps than are listed. */
+  readonly isPartial: boolean;
+}
+
+export interface ListedEntry {
+  /** Absent if the stored key is not a tuple. */
+  readonly key: string | undefined;
+  readonly storedKey: string;
+  /** Absent if the application cannot read the value. */
+  readonly value: ShownRecord | undefined;
+  readonly valueBytes: number;
+}
+
+export interface EntryPage {
+  /** The requested prefix, formatted like the keys. */
+  readonly prefix: string;
+  /** The prefixes with one more part that have entries. */
+  readonly prefixes: readonly string[];
+  readonly hasMorePrefixes: boolean;
+  readonly entries: readonly ListedEntry[];
+  /** The cursor of the next page. Absent on the last page. */
+  readonly next?: string;
+}
+
+export interface EntryDetail {
+  readonly key: string;
+  readonly storedKey: string;
+  /** Changes with the stored value. It is empty if the entry does not exist. */
+  readonly version: string;
+  /** Absent if the entry does not exist, or if the application cannot read it. */
+  readonly value: ShownRecord | undefined;
+}
+
+export interface EntryChange {
+  /** The change is rejected unless the entry still has this version. */
+  readonly version: string;
+  /** If absent, the entry is deleted. */
+  readonly value?: string;
+}
+
 export interface Pair {
   readonly key: string;
   /** Truncated if it is long. */
   readonly value: string;
   readonly valueBytes: number;
+  /** The decoded value, if it is a record of the key-value API. */
+  readonly record?: ShownRecord | undefined;
   /** Present instead of a value if a transaction has locked the key. */
   readonly lock?: LockInfo;
 }
@@ -272,6 +331,8 @@ export interface KeyVersion {
   readonly committedMs: number;
   readonly value?: string;
   readonly valueBytes?: number;
+  /** The decoded value, if it is a record of the key-value API. */
+  readonly record?: ShownRecord | undefined;
 }
 
 export interface KeyDetail {
@@ -280,6 +341,10 @@ export interface KeyDetail {
   readonly found: boolean;
   readonly value: string;
   readonly valueBytes: number;
+  /** The decoded value, if it is a record of the key-value API. */
+  readonly record?: ShownRecord | undefined;
+  /** The reason why the bytes cannot be changed, even if writes are enabled. */
+  readonly readOnly?: string;
   /** Seconds until a raw value expires. */
   readonly ttlSeconds?: number;
   /** The MVCC versions of a transactional key, newest first. */
@@ -322,8 +387,9 @@ export interface SstSummary {
 export interface TableRows {
   readonly table: string;
   readonly columns: readonly string[];
-  /** The cells as display text, truncated if they are long. A null column is null. */
-  readonly rows: readonly (readonly (string | null)[])[];
+  readonly rows: readonly (readonly Shown[])[];
+  /** The values of each row's primary key, which are never truncated. */
+  readonly keys: readonly (readonly string[])[];
   /** The cursor of the next page. Absent on the last page. */
   readonly next?: string;
 }
@@ -421,7 +487,7 @@ export interface StoreSettings {
 export type JobState = 'waiting' | 'delayed' | 'active' | 'dead';
 
 export interface QueueSummary {
-  readonly namespace: string;
+  readonly app: string;
   readonly name: string;
   readonly counts: Readonly<Record<JobState, number>>;
   /** The states whose counts are lower bounds, because the console stopped counting. */
@@ -436,12 +502,12 @@ export interface Queues {
   readonly isPartial: boolean;
 }
 
-/** One page of the jobs of a queue, and its repeating jobs. Values are formatted and truncated. */
+/** One page of the jobs of a queue, and its repeating jobs. */
 export interface QueueJobs {
   readonly jobs: readonly {
     readonly id: string;
     readonly state: JobState;
-    readonly value: string;
+    readonly value: Shown;
     readonly attempts: number;
     readonly dueMs: number | undefined;
     readonly error: string | undefined;

@@ -4,6 +4,7 @@ export * from './key-codec.ts';
 export * from './layout.ts';
 export * from './queue-reader.ts';
 export * from './queue-records.ts';
+export * from './record-writes.ts';
 export * from './recurrence.ts';
 export * from './unreadable-entry.ts';
 export * from './value-codec.ts';

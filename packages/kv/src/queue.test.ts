@@ -236,9 +236,9 @@ test('queue: the console lists jobs, and changes none unless writes are enabled'
   await using db = await open(':memory:', { console: { port: 0, onListening: (address) => (url = address) } });
   const id = await db.queue('q').enqueue(1n);
   const request = (path: string, init?: RequestInit) => fetch(new URL(`api/queues${path}`, url), init);
-  const queues = [{ namespace: 'default', name: 'q', counts: await db.queue('q').counts(), capped: [] }];
+  const queues = [{ app: 'default', name: 'q', counts: await db.queue('q').counts(), capped: [] }];
   assert.deepEqual(await (await request('')).json(), { queues, isPartial: false });
-  assert.match(await (await request('/jobs?queue=q')).text(), /"value": ?"1n"/);
+  assert.match(await (await request('/jobs?queue=q')).text(), /"text": ?"1n"/);
   for (const query of ['', 'queue=q&state=done', 'queue=q&cursor=x'])
     assert.equal((await request(`/jobs?${query}`)).status, 400);
   const change = {

@@ -27,7 +27,14 @@ import {
 } from '@tessera/client/extension';
 import type { Clock } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
-import { expiryOf, type JobTransaction, type KeyPart, type Layout, type Reader } from '@tessera/kv-format';
+import {
+  deleteRecord,
+  type JobTransaction,
+  type KeyPart,
+  type Layout,
+  putRecord,
+  type Reader,
+} from '@tessera/kv-format';
 import type { IdlePolls } from './idle-polls.ts';
 import type { LockLines } from './lock-lines.ts';
 import { checkArity } from './options.ts';
@@ -288,19 +295,11 @@ export class Attempt implements Scope, JobTransaction {
    * `old` is the record that it replaces, if that was read.
    */
   put(key: Uint8Array, record: Uint8Array, expiresMs: number | undefined, old?: Uint8Array): void {
-    if (expiresMs === undefined) this.source.putOwned(key, record, false);
-    else this.source.putAllOwned(this.context.layout.expiringPairs(key, record, expiresMs));
-    if (expiryOf(old) !== expiresMs) this.#unindex(key, old);
+    putRecord(this.source, this.context.layout, key, record, expiresMs, old);
   }
 
   delete(key: Uint8Array, old: Uint8Array | undefined): void {
-    this.source.deleteOwned(key);
-    this.#unindex(key, old);
-  }
-
-  #unindex(key: Uint8Array, old: Uint8Array | undefined): void {
-    const expiresMs = expiryOf(old);
-    if (expiresMs !== undefined) this.source.deleteOwned(this.context.layout.expiryKey(expiresMs, key));
+    deleteRecord(this.source, this.context.layout, key, old);
   }
 }
 

@@ -15,9 +15,10 @@ import {
   TransactionError,
 } from '@tessera/client';
 import { detectStorageApi } from '@tessera/client/api-version';
-import { keyLayoutOf } from '@tessera/client/extension';
+import { keyLayoutOf, sharedServicesOf } from '@tessera/client/extension';
 import type { RawApi } from '@tessera/codec';
 import { PERMISSION_DENIED } from '@tessera/codec/error-texts';
+import type { Reader } from '@tessera/kv-format';
 import { HttpError, type PdServiceHost } from '@tessera/pd/service-host';
 
 /** The timeout is short because a user is waiting for the response. */
@@ -93,6 +94,12 @@ export class ConsoleClients {
     const hasTtl = keyLayoutOf(client).keyspaceId !== undefined || (await this.storageApi()) === 'V1ttl';
     return hasTtl ? ((await client.raw.getTtl(key)) ?? 0) : 0;
   }
+}
+
+/** Returns a snapshot, and the time by which entries expire and jobs are due in it. */
+export async function readerOf(client: Client): Promise<Reader> {
+  const source = await client.snapshot();
+  return { source, nowMs: sharedServicesOf(client).clock.steadyMs(source.ts) };
 }
 
 function statusOf(error: Error): number {

@@ -40,12 +40,13 @@ import {
 } from '@tessera/pd/service-host';
 import { Op } from '@tessera/proto/kvrpcpb';
 import type { ConsoleClients } from './clients.ts';
-import { changeKey } from './key-change.ts';
+import { changeKey, whyReadOnly } from './key-change.ts';
 import { kindName, lockInfo } from './lock-page.ts';
+import { shownRecord } from './shown.ts';
 
 const PAIRS_MAX = 500;
 const KEYSPACES_MAX = 1000;
-/** Maximum number of value bytes returned in a list, and for a single key. */
+/** Maximum number of value bytes returned in a list, and for a single key unless the request asks for the whole value. */
 const LISTED_BYTES = 256;
 const SHOWN_BYTES = 2 ** 18;
 /** The limits of the search for the first data: how many keyspaces it tries, and how long each scan may take. */
@@ -75,18 +76,28 @@ export function registerKeyPages(router: Router, pd: PdServiceHost, clients: Con
   router.on('GET', `${API}/keys`, async (request): Promise<KeyPage> => {
     const [mode, limit] = [modeParam(request), numberParam(request, 'limit', 100, PAIRS_MAX)];
     const [start = EMPTY_BYTES, end = EMPTY_BYTES] = [hexParam(request, 'from'), hexParam(request, 'to')];
-    const entries = await clients.use(request.user, keyspaceParam(request), (client) =>
-      scan(client, request.user, { mode, start, end, limit: limit + 1 }),
-    );
-    const next = entries[limit];
-    return { pairs: entries.slice(0, limit).map(pairOf), ...(next && { next: toHex(next.key) }) };
+    return await clients.use(request.user, keyspaceParam(request), async (client) => {
+      const entries = await scan(client, request.user, { mode, start, end, limit: limit + 1 });
+      const pairs = entries.slice(0, limit).map(
+        ({ key, value, lock }): Pair => ({
+          key: toHex(key),
+          ...truncated(value, LISTED_BYTES),
+          ...(mode === 'txn' && { record: shownRecord(client, key, value, false) }),
+          ...(lock && { lock: lockInfo(lock) }),
+        }),
+      );
+      const next = entries[limit];
+      return { pairs, ...(next && { next: toHex(next.key) }) };
+    });
   });
   router.on('GET', `${API}/keys/{key}`, (request): Promise<KeyDetail> => {
     const [mode, hex] = [modeParam(request), request.params['key'] ?? ''];
     const key = bytesOf('the key', hex);
-    return clients.use(request.user, keyspaceParam(request), async (client) => {
-      const detail = mode === 'txn' ? await txnKey(client, key) : await rawKey(clients, client, key);
-      return { key: hex, regionId: regionIdOf(pd, client, mode, key), ...detail };
+    const [keyspace, whole] = [keyspaceParam(request), request.query.get('whole')];
+    return clients.use(request.user, keyspace, async (client) => {
+      const detail = mode === 'txn' ? await txnKey(client, key, whole) : await rawKey(clients, client, key, whole);
+      const readOnly = whyReadOnly(mode, keyspace, key);
+      return { key: hex, regionId: regionIdOf(pd, client, mode, key), ...detail, ...(readOnly && { readOnly }) };
     });
   });
   router.on('POST', `${API}/keys`, async (request) => {
@@ -151,7 +162,7 @@ async function scan(client: Client, user: HttpUser | undefined, wanted: Scan): P
  * Returns the parts of a range that the user may read, in key order. Stores reject a scan that goes outside the user's
  * prefixes, which include the prefix of the keyspace.
  */
-function readableParts(user: HttpUser | undefined, keyspace: Uint8Array, { start, end }: KeySpan): KeySpan[] {
+export function readableParts(user: HttpUser | undefined, keyspace: Uint8Array, { start, end }: KeySpan): KeySpan[] {
   const granted = user === undefined ? undefined : readablePrefixes(user);
   // If the user may read nothing, let the store return the permission error.
   const isUnfiltered = !granted?.length || granted.some((prefix) => startsWith(keyspace, prefix));
@@ -178,10 +189,6 @@ function truncated(value: Uint8Array, bytesMax: number): Pick<Pair, 'value' | 'v
   return { value: toHex(value.subarray(0, bytesMax)), valueBytes: value.length };
 }
 
-function pairOf({ key, value, lock }: InspectedEntry): Pair {
-  return { key: toHex(key), ...truncated(value, LISTED_BYTES), ...(lock && { lock: lockInfo(lock) }) };
-}
-
 /** Returns 0 if the region has not sent a heartbeat since it was split or merged. */
 function regionIdOf(pd: PdServiceHost, client: Client, mode: KeyMode, key: Uint8Array): number {
   const context = keyLayoutOf(client);
@@ -192,28 +199,38 @@ function regionIdOf(pd: PdServiceHost, client: Client, mode: KeyMode, key: Uint8
 
 type KeyContents = Omit<KeyDetail, 'key' | 'regionId'>;
 
-async function rawKey(clients: ConsoleClients, client: Client, key: Uint8Array): Promise<KeyContents> {
+async function rawKey(
+  clients: ConsoleClients,
+  client: Client,
+  key: Uint8Array,
+  whole: string | null,
+): Promise<KeyContents> {
   const value = await client.raw.get(key);
   const ttlSeconds = value === undefined ? 0 : await clients.rawTtlSeconds(client, key);
   return {
     found: value !== undefined,
-    ...truncated(value ?? EMPTY_BYTES, SHOWN_BYTES),
+    ...truncated(value ?? EMPTY_BYTES, whole === 'value' ? Infinity : SHOWN_BYTES),
     ...(ttlSeconds > 0 && { ttlSeconds }),
   };
 }
 
-async function txnKey(client: Client, key: Uint8Array): Promise<KeyContents> {
+/** `whole` selects a value that is not truncated: `value` for the current one, or the commit timestamp of a version. */
+async function txnKey(client: Client, key: Uint8Array, whole: string | null): Promise<KeyContents> {
   const { versions, lock } = await (await inspectorOf(client)).history(key);
   const newest = versions.find(({ type }) => type === Op.Put || type === Op.Del);
   return {
     found: newest?.type === Op.Put,
-    ...truncated(newest?.value ?? EMPTY_BYTES, SHOWN_BYTES),
+    ...truncated(newest?.value ?? EMPTY_BYTES, whole === 'value' ? Infinity : SHOWN_BYTES),
+    ...(newest?.type === Op.Put && { record: shownRecord(client, key, newest.value, true) }),
     versions: versions.map(({ type, startTs, commitTs, value }) => ({
       kind: kindName(type),
       startTs: startTs.toString(),
       commitTs: commitTs.toString(),
       committedMs: physicalMsOf(commitTs),
-      ...(type === Op.Put && truncated(value, LISTED_BYTES)),
+      ...(type === Op.Put && {
+        ...truncated(value, whole === String(commitTs) ? Infinity : LISTED_BYTES),
+        record: shownRecord(client, key, value, whole === String(commitTs)),
+      }),
     })),
     ...(lock && { lock: lockInfo(lock) }),
   };

@@ -1,11 +1,10 @@
 /** The console's API for the queues of the key-value API: their counts and jobs, and changes to single jobs. */
 
-import { inspect } from 'node:util';
 import type { Client } from '@tessera/client';
 import { sharedServicesOf } from '@tessera/client/extension';
 
 import type { JobChange, QueueJobs, QueueSummary, Queues } from '@tessera/dashboard/api';
-import { JOB_STATES, JobStore, Layout, namespaces, QueueReader, QueueRecords, type Reader } from '@tessera/kv-format';
+import { JOB_STATES, JobStore, Layout, namespaces, QueueReader, QueueRecords } from '@tessera/kv-format';
 import {
   API,
   HttpError,
@@ -14,14 +13,14 @@ import {
   type RouteRequest,
   type Router,
 } from '@tessera/pd/service-host';
-import type { ConsoleClients } from './clients.ts';
+import { type ConsoleClients, readerOf } from './clients.ts';
+import { shown } from './shown.ts';
 
 /** These limits bound the work of one request, which the page repeats every few seconds. */
-const NAMESPACES_MAX = 1000;
+const APPS_MAX = 1000;
 const QUEUES_MAX = 100;
 const KEYS_MAX = 10_000;
 const PAGE_JOBS = 25;
-const VALUE_LENGTH_MAX = 500;
 const ACTIONS: readonly JobChange['action'][] = ['cancel', 'revive', 'discard', 'cancelRepeat'];
 
 export function registerQueuePages(router: Router, pd: PdServiceHost, clients: ConsoleClients): void {
@@ -42,9 +41,9 @@ async function listQueues(client: Client): Promise<Queues> {
   const reader = await readerOf(client);
   const queues: QueueSummary[] = [];
   let visited = 0;
-  for await (const namespace of namespaces(reader.source)) {
-    if (++visited > NAMESPACES_MAX) return { queues, isPartial: true };
-    const section = new Layout(namespace).queues;
+  for await (const app of namespaces(reader.source)) {
+    if (++visited > APPS_MAX) return { queues, isPartial: true };
+    const section = new Layout(app).queues;
     for await (const name of section.names(reader.source)) {
       if (queues.length === QUEUES_MAX) return { queues, isPartial: true };
       const records = new QueueRecords(section, name);
@@ -52,24 +51,28 @@ async function listQueues(client: Client): Promise<Queues> {
       // Delayed and active jobs are counted by one scan.
       const scanned = { ...counts, delayed: counts.delayed + counts.active, active: counts.delayed + counts.active };
       const capped = JOB_STATES.filter((state) => scanned[state] >= KEYS_MAX);
-      queues.push({ namespace, name, counts, capped, ...((await records.isPaused(reader)) && { isPaused: true }) });
+      queues.push({ app, name, counts, capped, ...((await records.isPaused(reader)) && { isPaused: true }) });
     }
   }
   return { queues, isPartial: false };
 }
 
+/** With the parameter `job`, the list has only the job with that ID, in any state and with its whole value. */
 async function listJobs(client: Client, request: RouteRequest): Promise<QueueJobs> {
   const wanted = request.query.get('state') || undefined;
   const state = JOB_STATES.find((one) => one === wanted);
   if (state !== wanted)
     throw new HttpError(400, `state must be one of ${JOB_STATES.join(', ')}, got ${JSON.stringify(wanted)}`);
   const reader = new QueueReader(queueParam(request), await readerOf(client), sharedServicesOf(client), KEYS_MAX);
-  const { jobs, cursor } = await reader.list({ state, limit: PAGE_JOBS, cursor: request.query.get('cursor') });
+  const wantedId = request.query.get('job');
+  const { jobs, cursor } = wantedId
+    ? { jobs: [await reader.get(wantedId)].filter((job) => job !== undefined), cursor: undefined }
+    : await reader.list({ state, limit: PAGE_JOBS, cursor: request.query.get('cursor') });
   return {
     jobs: jobs.map(({ id, state, value, attempts, dueAt, error, stack, cause, failedAt }) => ({
       id,
       state,
-      value: previewValue(value),
+      value: shown(value, id === wantedId),
       attempts,
       dueMs: dueAt?.getTime(),
       error,
@@ -111,15 +114,5 @@ async function changeJob(client: Client, request: RouteRequest): Promise<void> {
 function queueParam({ query }: RouteRequest): QueueRecords {
   const name = query.get('queue') ?? '';
   if (name === '') throw new HttpError(400, 'the parameter queue is missing; set it to the name of a queue');
-  return new QueueRecords(new Layout(query.get('namespace') || 'default').queues, name);
-}
-
-async function readerOf(client: Client): Promise<Reader> {
-  const source = await client.snapshot();
-  return { source, nowMs: sharedServicesOf(client).clock.steadyMs(source.ts) };
-}
-
-function previewValue(value: unknown): string {
-  const text = inspect(value, { depth: 4, breakLength: Infinity, compact: true, maxStringLength: VALUE_LENGTH_MAX });
-  return text.length <= VALUE_LENGTH_MAX ? text : `${text.slice(0, VALUE_LENGTH_MAX)}…`;
+  return new QueueRecords(new Layout(query.get('app') || 'default').queues, name);
 }

@@ -458,7 +458,7 @@ export const ITEMS = {
   ...GC_ITEMS,
 
   'dashboard.allow-writes': flag(false, {
-    about: 'Allow users of the web console to change and delete keys and the jobs of queues.',
+    about: 'Allow users of the web console to change and delete entries, keys and the jobs of queues.',
     ...ONLINE,
   }),
   'dashboard.allowed-hosts': list([], {

@@ -14,9 +14,13 @@ interface StoreResponse {
 export function registerBusyRanges(router: Router, reach: StoreReach): void {
   router.on('GET', `${API}/busy`, async (): Promise<Busy> => {
     const answers = await reach.everyStatus('/busy-keys');
-    const samples = answers.flatMap(({ json }) => {
+    const samples = answers.flatMap(({ json, source: { storeId } }) => {
       const { requestsPerSecond = 0, samples: sampled } = (json ?? {}) as StoreResponse;
-      return listOf<Omit<KeySample, 'rate'>>(sampled).map((sample) => ({ ...sample, rate: requestsPerSecond }));
+      return listOf<Omit<KeySample, 'rate' | 'storeId'>>(sampled).map((sample) => ({
+        ...sample,
+        storeId,
+        rate: requestsPerSecond,
+      }));
     });
     return { ranges: busyRanges(samples), sources: answers.map(({ source }) => source) };
   });

@@ -5,7 +5,13 @@ import { toHex, utf8 } from '@tessera/base';
 import { busyRanges, type KeySample } from './busy-ranges.ts';
 
 const key = (word: string, number: number): string => toHex(utf8(`${word}/${String(number).padStart(6, '0')}`));
-const sample = (at: string, reads = false, regionId = 2): KeySample => ({ key: at, regionId, reads, rate: 2 });
+const sample = (at: string, reads = false, regionId = 2): KeySample => ({
+  key: at,
+  regionId,
+  storeId: 5,
+  reads,
+  rate: 2,
+});
 const shown = (samples: readonly KeySample[]): unknown =>
   busyRanges(samples).map(({ first, last, share }) => [first, last, Math.round(share * 100)]);
 
@@ -31,4 +37,22 @@ test('busy ranges: a single hot key, two hot ranges, and no hot spot', () => {
   assert.equal(busyRanges(even).length, 1);
   assert.deepEqual(busyRanges(calm.slice(0, 9)), []);
   assert.deepEqual(busyRanges([]), []);
+});
+
+test('busy ranges: a run of hot keys is reported whole and without the cold keys next to it', () => {
+  // A key with a name and a number, as the key-value API encodes it. The numbers 0, 1 and 2 differ in their first byte.
+  const tuple = (name: string, number: number): string => {
+    const bytes = Buffer.alloc(8);
+    bytes.writeDoubleBE(number);
+    bytes[0] = (bytes[0] ?? 0) ^ 0x80;
+    return `${toHex(utf8(name))}0003${toHex(bytes)}`;
+  };
+  for (const name of ['counters', 'totals', 'users', 'visits']) {
+    for (const keyOf of [tuple, key]) {
+      const hot = Array.from({ length: 240 }, (_, i) => sample(keyOf(name, i % 12)));
+      const cold = Array.from({ length: 100 }, (_, i) => sample(keyOf('users', 12 + ((i * 379) % 2000)), true));
+      const [range] = busyRanges([...hot, ...cold]);
+      assert.deepEqual([range?.first, range?.last, range?.storeIds], [keyOf(name, 0), keyOf(name, 11), [5]], name);
+    }
+  }
 });

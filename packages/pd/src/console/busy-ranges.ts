@@ -1,7 +1,8 @@
 /**
  * Finds the narrow key ranges that receive most requests, from the keys that stores sample
  * (`packages/store/src/services/busy-keys`). The search starts with all keys and descends into longer common prefixes as long as
- * those account for most of the traffic.
+ * those account for most of the traffic. A prefix can split a run of hot keys or include cold ones, so the ends of each
+ * range are then moved to where the rate per key drops.
  */
 import type { BusyRange } from '@tessera/dashboard/api';
 
@@ -9,6 +10,7 @@ export interface KeySample {
   /** In hex. */
   readonly key: string;
   readonly regionId: number;
+  readonly storeId: number;
   readonly reads: boolean;
   /** The number of requests per second that this sample represents. */
   readonly rate: number;
@@ -20,15 +22,25 @@ const SHARE_MIN = 0.1;
 const COVERED_MIN = 0.7;
 /** Fewer samples than this are not representative. */
 const SAMPLES_MIN = 10;
+/** A key is cold if it has less than this fraction of the samples of its range's typical key. */
+const COLD_SHARE = 0.25;
+/** With fewer samples of the typical key, a cold key cannot be distinguished from a hot one. */
+const KEY_SAMPLES_MIN = 4;
+/** Ranges are merged only if a carry over at most this many bytes separates their prefixes. */
+const CARRY_BYTES_MAX = 4;
+
+/** A half-open range of indexes into the sorted samples. */
+interface Span {
+  start: number;
+  end: number;
+}
 
 /** Returns the hot ranges, hottest first. */
 export function busyRanges(samples: readonly KeySample[]): readonly BusyRange[] {
   if (samples.length < SAMPLES_MIN) return [];
   const sorted = [...samples].sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
   const all = rateOf(sorted);
-  const found: KeySample[][] = [];
-  /** The end index in `sorted` of the last range found. */
-  let end = -1;
+  const found: Span[] = [];
   const look = (part: KeySample[], start: number): void => {
     const parts = [...Map.groupBy(part, byNext(part)).values()];
     const large = parts.filter((one) => rateOf(one) >= SHARE_MIN * all);
@@ -36,15 +48,38 @@ export function busyRanges(samples: readonly KeySample[]): readonly BusyRange[] 
     const isOneKey = part[0]?.key === part.at(-1)?.key;
     if (isOneKey || covered < COVERED_MIN * rateOf(part)) {
       const before = found.at(-1);
-      if (before !== undefined && end === start && areNeighbours(before.at(-1), part[0])) before.push(...part);
-      else found.push([...part]);
-      end = start + part.length;
+      const end = start + part.length;
+      if (before?.end === start && areNeighbours(sorted.slice(before.start, start), part)) before.end = end;
+      else found.push({ start, end });
       return;
     }
     for (const [at, one] of startsOf(parts, start)) if (large.includes(one)) look(one, at);
   };
   look(sorted, 0);
-  return found.map((part) => rangeOf(part, all)).sort((a, b) => b.rate - a.rate);
+  for (const [i, span] of found.entries())
+    fit(sorted, span, found[i - 1]?.end ?? 0, found[i + 1]?.start ?? sorted.length);
+  return found.map(({ start, end }) => rangeOf(sorted.slice(start, end), all)).sort((a, b) => b.rate - a.rate);
+}
+
+/** Returns the number of samples of its key for each sample. */
+function keyCounts(part: readonly KeySample[]): number[] {
+  return [...Map.groupBy(part, ({ key }) => key).values()].flatMap((same) => same.map(() => same.length));
+}
+
+/** Returns the number of samples of the key that the median request of a range accesses. */
+function typicalCount(part: readonly KeySample[]): number {
+  return keyCounts(part).sort((a, b) => a - b)[part.length >> 1] ?? 0;
+}
+
+/** Removes the cold keys from both ends of a range, and adds the adjacent hot keys between `lowest` and `highest`. */
+function fit(sorted: readonly KeySample[], span: Span, lowest: number, highest: number): void {
+  const typical = typicalCount(sorted.slice(span.start, span.end));
+  if (typical < KEY_SAMPLES_MIN) return;
+  const isHot = keyCounts(sorted).map((count) => count > COLD_SHARE * typical);
+  while (!isHot[span.start]) span.start++;
+  while (!isHot[span.end - 1]) span.end--;
+  while (span.start > lowest && isHot[span.start - 1]) span.start--;
+  while (span.end < highest && isHot[span.end]) span.end++;
 }
 
 function startsOf(parts: readonly KeySample[][], start: number): readonly (readonly [number, KeySample[]])[] {
@@ -62,11 +97,15 @@ function sameLength(a: string, b: string): number {
   return at;
 }
 
-/** Returns whether two keys may be adjacent, such as `cart/0999` and `cart/1000`. */
-function areNeighbours(one: KeySample | undefined, next: KeySample | undefined): boolean {
-  const [a, b] = [one?.key ?? '', next?.key ?? ''];
+/** Returns whether one range continues another with a similar load, as `cart/10xx` does `cart/09xx`. */
+function areNeighbours(one: readonly KeySample[], next: readonly KeySample[]): boolean {
+  const [a, b] = [one.at(-1)?.key ?? '', next[0]?.key ?? ''];
   const at = sameLength(a, b);
-  return Number.parseInt(b.slice(at, at + 2), 16) - Number.parseInt(a.slice(at, at + 2), 16) === 1;
+  if (Number.parseInt(b.slice(at, at + 2), 16) - Number.parseInt(a.slice(at, at + 2), 16) !== 1) return false;
+  // `tokens/` and `users/` also differ by one in their first byte.
+  const prefixLength = Math.max(sameLength(one[0]?.key ?? '', a), sameLength(b, next.at(-1)?.key ?? ''));
+  const counts = [typicalCount(one), typicalCount(next)];
+  return prefixLength - at <= 2 * CARRY_BYTES_MAX && Math.min(...counts) > COLD_SHARE * Math.max(...counts);
 }
 
 function rateOf(part: readonly KeySample[]): number {
@@ -83,5 +122,14 @@ function rangeOf(part: readonly KeySample[], all: number): BusyRange {
   const rate = rateOf(part);
   const reads = rateOf(part.filter((sample) => sample.reads)) / rate;
   const regionIds = [...new Set(part.map(({ regionId }) => regionId))];
-  return { first: part[0]?.key ?? '', last: part.at(-1)?.key ?? '', rate, share: rate / all, reads, regionIds };
+  const storeIds = [...new Set(part.map(({ storeId }) => storeId))].sort((a, b) => a - b);
+  return {
+    first: part[0]?.key ?? '',
+    last: part.at(-1)?.key ?? '',
+    rate,
+    share: rate / all,
+    reads,
+    regionIds,
+    storeIds,
+  };
 }

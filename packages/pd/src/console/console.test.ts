@@ -129,7 +129,11 @@ test('console: describes problems and their remedies', async () => {
   await beat(f, { corruptFiles: 1 });
   assert.match((await problems()).join(), /^warn: Store 1 .* has found and replaced 1 corrupt file/);
   await beat(f);
+  const troubles = async (): Promise<unknown> =>
+    (await api<RegionList>(f, 'regions?state=troubled')).regions.map(({ peers }) => peers[0]?.trouble);
+  assert.deepEqual(await troubles(), []);
   await f.pass(60_000);
+  assert.deepEqual(await troubles(), ['down']);
   const silent = await problems();
   assert.match(silent[0] ?? '', /^bad: 1 region cannot be read or written/);
   assert.match(silent[1] ?? '', /^warn: Store 1 .* has sent no heartbeat for 60 seconds. Restart it/);
@@ -324,7 +328,9 @@ test('console: lists slow requests of all stores, slowest first, and reports old
     'requests of other stores are filtered out',
   );
   const busy = await api<Busy>(f, 'busy');
-  assert.deepEqual(busy.ranges, [{ first: 'AB', last: 'AB', rate: 60, share: 1, reads: 1, regionIds: [2] }]);
+  assert.deepEqual(busy.ranges, [
+    { first: 'AB', last: 'AB', rate: 60, share: 1, reads: 1, regionIds: [2], storeIds: [1] },
+  ]);
   assert.deepEqual(
     busy.sources.map(({ state }) => state),
     ['ok', 'older', 'unreachable'],

@@ -8,7 +8,7 @@ import { scanRegions, Top } from '../cluster/region-scan.ts';
 import type { PdContext } from '../context.ts';
 import { HttpError, idParam, type RouteRequest, type Router } from '../port/router.ts';
 import { KEYS_END, METRICS, type Metric } from '../traffic/key-columns.ts';
-import { operatorRow, regionRow } from './region-rows.ts';
+import { isOnSilentStore, operatorRow, regionRow } from './region-rows.ts';
 import { API, hexParam, numberParam } from './request.ts';
 
 const REGIONS_MAX = 1000;
@@ -33,7 +33,7 @@ export function registerRegionPages(router: Router, pd: PdContext): void {
     const last = scheduling.operators.latest(region.meta.id);
     const { version, confVer } = epochOf(region.meta);
     return {
-      ...regionRow(region),
+      ...regionRow(pd, region),
       verdict: scheduling.explain(region).why,
       epoch: `${version}, ${confVer}`,
       term: region.term,
@@ -83,7 +83,8 @@ async function listRegions(pd: PdContext, request: RouteRequest): Promise<Region
   const top = new Top<RegionInfo>(limit, (a, b) => sort?.(a, b) || (a.startKey < b.startKey ? -1 : 1));
   let matching = 0;
   const visit = (region: RegionInfo): void => {
-    if (view !== undefined && isHealthy(region) && view.isReplicated(region)) return;
+    const isFine = view !== undefined && isHealthy(region) && view.isReplicated(region);
+    if (isFine && !region.meta.peers.some((peer) => isOnSilentStore(pd, peer))) return;
     matching++;
     top.add(region);
   };
@@ -100,7 +101,7 @@ async function listRegions(pd: PdContext, request: RouteRequest): Promise<Region
     }
     matching = tree.count(range.startKey, range.endKey);
   }
-  return { total: tree.size, matching, regions: top.items.map(regionRow) };
+  return { total: tree.size, matching, regions: top.items.map((region) => regionRow(pd, region)) };
 }
 
 function heat(pd: PdContext, request: RouteRequest): Heat {

@@ -11,20 +11,28 @@ import { describeStep } from '../schedule/steps.ts';
 /** Indexed by `metapb.PeerRole`. */
 const ROLES = ['voter', 'learner', 'joining', 'leaving'] as const;
 
-function peerCell(region: RegionInfo, { id, storeId, role }: metapb.Peer): PeerCell {
+/** A leader reports a peer as down only after minutes, and a region whose leader is down reports nothing. */
+export function isOnSilentStore({ cluster: { stores } }: PdContext, { storeId }: metapb.Peer): boolean {
+  const store = stores.get(storeId);
+  const state = store && stores.reportedState(store);
+  return state === 'Disconnected' || state === 'Down';
+}
+
+function peerCell(pd: PdContext, region: RegionInfo, peer: metapb.Peer): PeerCell {
+  const { id, storeId, role } = peer;
   const shown = region.leader?.id === id ? 'leader' : (ROLES[role] ?? 'voter');
-  if (downSeconds(region, id) > 0) return { storeId, role: shown, trouble: 'down' };
+  if (downSeconds(region, id) > 0 || isOnSilentStore(pd, peer)) return { storeId, role: shown, trouble: 'down' };
   return isPending(region, id) ? { storeId, role: shown, trouble: 'catching up' } : { storeId, role: shown };
 }
 
-export function regionRow(region: RegionInfo): RegionRow {
+export function regionRow(pd: PdContext, region: RegionInfo): RegionRow {
   const { meta, stats } = region;
   const rate = (amount: number): number => (stats.seconds === 0 ? 0 : amount / stats.seconds);
   return {
     id: meta.id,
     startKey: toHex(meta.startKey),
     endKey: toHex(meta.endKey),
-    peers: meta.peers.map((peer) => peerCell(region, peer)).sort((a, b) => a.storeId - b.storeId),
+    peers: meta.peers.map((peer) => peerCell(pd, region, peer)).sort((a, b) => a.storeId - b.storeId),
     sizeMib: stats.approximateSizeMib,
     keys: stats.approximateKeys,
     readBytes: rate(stats.readBytes),
