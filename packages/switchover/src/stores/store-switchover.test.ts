@@ -265,7 +265,7 @@ test('migrate check: reports settings that would corrupt, expose or stall data, 
     assert.deepEqual(await ofTidb('/tidb/cdc/default/default/changefeed/info/copy', 'tikv'), ['warning']);
     assert.deepEqual(await ofTidb('/tidb/cdc/default/default/changefeed/info/copy', 'tessera'), []);
     assert.deepEqual(await errors(), ['store-config']);
-    cluster.tesseraSettings = { 'security.cert-allowed-cn': ['prod-db'] };
+    cluster.tesseraSettings = { 'security.cert-allowed-cn': ['prod-db'], 'security.cert-allowed-match': 'substring' };
     assert.deepEqual(await errors(), ['authentication', 'store-config']);
     cluster.tesseraSettings['security.cert-allowed-match'] = 'exact';
     assert.deepEqual(await errors(), ['store-config']);
