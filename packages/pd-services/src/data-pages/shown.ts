@@ -1,4 +1,5 @@
 /** Converts the keys and values of applications to and from the console's notation. */
+import { types } from 'node:util';
 import { startsWith } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sharedServicesOf } from '@tessera/client/extension';
@@ -13,9 +14,18 @@ const LISTED_LENGTH_MAX = 200;
 
 export function shown(value: unknown, isWhole: boolean): Shown {
   if (isWhole) return { text: formatLiteral(value, '') };
-  const text = formatLiteral(value);
+  const text = formatLiteral(beginningOf(value));
   if (text.length <= LISTED_LENGTH_MAX) return { text };
   return { text: text.slice(0, LISTED_LENGTH_MAX).replace(/\p{Surrogate}$/u, ''), isCut: true };
+}
+
+/** Drops parts of a value that a list cannot show, because formatting megabytes would block the event loop. */
+function beginningOf(value: unknown): unknown {
+  if (typeof value === 'string' || types.isUint8Array(value)) return value.slice(0, LISTED_LENGTH_MAX);
+  if (Array.isArray(value)) return value.slice(0, LISTED_LENGTH_MAX).map(beginningOf);
+  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
+  const members = Object.entries(value).slice(0, LISTED_LENGTH_MAX);
+  return Object.fromEntries(members.map(([name, item]) => [name, beginningOf(item)]));
 }
 
 /** Decodes a record of the key-value API as `open` does. Returns undefined if `open` cannot read it. */
