@@ -10,6 +10,7 @@ import { forgetSafePoint } from '@tessera/client/extension';
 import { physicalMsOf } from '@tessera/codec';
 import { type Env, endsWithin, nextTick } from '@tessera/env';
 import { beforeExit } from '@tessera/env/application';
+import { PdError } from '@tessera/pd-client';
 import type { Membership } from './membership.ts';
 import { recordedRetentionMs } from './retention.ts';
 import { PD_ADDRESS, type Servers } from './servers.ts';
@@ -139,8 +140,8 @@ export class Collector {
 
   #report(error: unknown): void {
     // A handover stops the store in the middle of a pass, and the client closes before this collector does.
-    if (!this.#closing.signal.aborted && this.#membership.servers !== undefined && !(error instanceof ClosedError))
-      this.#onError(error);
+    const isClosed = error instanceof ClosedError || (error instanceof PdError && error.kind === 'aborted');
+    if (!this.#closing.signal.aborted && this.#membership.servers !== undefined && !isClosed) this.#onError(error);
   }
 
   #enqueue(pass: () => Promise<void>): Promise<void> {
