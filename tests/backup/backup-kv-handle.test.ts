@@ -31,7 +31,7 @@ test('backup: an option that cannot be honored is rejected before anything chang
   const ts = await db.client.pd.getTimestamp();
   await db.set('k', 'after');
   await assert.rejects(backup(db, 'unused', { crypterKeyFile: 'key' } as never), /pass the bytes as "key"/);
-  await assert.rejects(backup(db, 'unused', { key: 'secret' } as never), /key must be a Uint8Array/);
+  await assert.rejects(backup(db, 'unused', { key: 'secret' } as never), /key must be a Uint8Array(?!.*secret)/);
   await assert.rejects(restore(db, 'unused', { to: new Date() } as never), /no option "to"/);
   await assert.rejects(flashback(db, ts, { prefx: 'k' } as never), /did you mean "prefix"/);
   await assert.rejects(flashback(db, ts, { prefix: ['k'] } as never), /prefix must be a string or bytes/);

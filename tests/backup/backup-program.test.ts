@@ -89,6 +89,6 @@ test('program: the result names omitted keys', async () => {
   await db.raw.put('raw', 'value');
   const url = join(root, 'names-backup');
   assert.equal((await backup(db, url, { raw: false })).omitted, 'raw');
-  await assert.rejects(restore(db, url), (error) => error instanceof BackupError && error.name === 'BulkError');
+  await assert.rejects(restore(db, url), (error) => error instanceof BackupError && error.name === 'BackupError');
   assert.equal((await restore(db, [url], { allowNonEmpty: true })).pairs, 1);
 });

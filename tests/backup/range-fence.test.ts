@@ -348,3 +348,37 @@ test("range fence: a flashback finishes one that TiKV's protocol has left prepar
     assert.deepEqual(await read(client), ['new', 'new']);
     await put(client, ['a', ...INSIDE], 'later');
   }));
+
+test('range fence: no client uses the definition of a table that a flashback has reverted', () =>
+  simulate(async (simulation, open) => {
+    const cluster = await open('V1', undefined, 1);
+    const [client, operator] = [cluster.client(), await cluster.connect({})];
+    const columns = { id: 'int', email: 'text' } as const;
+    const users = await client.table({
+      name: 'users',
+      columns,
+      primaryKey: 'id',
+      uniqueIndexes: { byEmail: ['email'] },
+    });
+    await users.insert({ id: 0, email: '0' });
+    const version = await client.pd.getTimestamp();
+    await users.dropIndex('byEmail');
+    const later = await client.table({ name: 'later', columns, primaryKey: 'id' });
+    await later.insert({ id: 0, email: '0' });
+    let [isRunning, id] = [true, 0];
+    const write = async (): Promise<void> => {
+      for (; isRunning; await simulation.sleep(50))
+        await users
+          .insert({ id: ++id, email: `${id}` })
+          .catch((error) => assert.ok(error instanceof SnapshotTooOldError, error));
+    };
+    const writers = [write(), write()];
+    await flashback(operator, { version });
+    await assert.rejects(later.insert({ id: 1, email: '1' }), { name: 'TableChangedError' });
+    await assert.rejects(users.insert({ id: -1, email: '0' }), { name: 'DuplicateRowError' });
+    await simulation.sleep(5000);
+    isRunning = false;
+    await Promise.all(writers);
+    assert.ok((await users.count()) > 10);
+    assert.deepEqual((await users.check()).problems, []);
+  }));

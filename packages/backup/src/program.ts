@@ -114,7 +114,8 @@ export interface FlashbackResult {
 const PROGRESS_RULES: Rules<ProgressOptions> = { signal: CALL_RULES.signal, onProgress: FUNCTION };
 const STORAGE_RULES: Rules<StorageOptions> = {
   ...PROGRESS_RULES,
-  key: rule((value) => isBytes(value), 'a Uint8Array of 16, 24 or 32 bytes'),
+  // The message of a rule would contain the value.
+  key: true,
   bytesPerSec: true,
   sendCredentials: true,
 };
@@ -156,6 +157,7 @@ export async function backup(
   options: BackupOptions = {},
 ): Promise<BackupResult> {
   BACKUP.check('backup', options);
+  checkKey(options.key);
   checkNotInMemory(db);
   const { raw, since, bytesPerSec, signal, onProgress: progress } = options;
   if (raw && since !== undefined) {
@@ -196,6 +198,7 @@ export async function restore(
   options: RestoreOptions = {},
 ): Promise<RestoreResult> {
   RESTORE.check('restore', options);
+  checkKey(options.key);
   if (appOf(db) !== undefined) {
     const text = `restore: a backup has the data of all apps, but this handle is only for the app "${appOf(db)}"`;
     throw new InvalidArgumentError(`${text}; pass db.client to restore the whole database`);
@@ -270,6 +273,12 @@ function checkNotInMemory(db: DatabaseHandle): void {
 /** Reports a closed client with the same error as every other call does. */
 function rethrow(error: unknown): never {
   throw error instanceof PdError && error.kind === 'aborted' ? new ClosedError({ cause: error }) : error;
+}
+
+function checkKey(key: unknown): void {
+  if (key === undefined || isBytes(key)) return;
+  const text = `key must be a Uint8Array of 16, 24 or 32 bytes, not a ${typeof key}`;
+  throw new InvalidArgumentError(`${text}; convert hexadecimal digits with Buffer.from(key, 'hex')`);
 }
 
 async function placeOf(storageUrl: string, { key, sendCredentials = true }: StorageOptions): Promise<Place> {

@@ -74,6 +74,12 @@ export function beforeDeletion(ts: bigint, deletionTs: bigint): string {
   return `${RANGE_DELETED.text} and their earlier history: read at ${ts}, history begins at ${deletionTs}`;
 }
 
+/** Unlike after a deletion, the client must not repeat the read at a later timestamp with the same definition of a table. */
+export function beforeRevertedTables(ts: bigint, flashbackTs: bigint): string {
+  const text = 'a flashback has reverted the definitions of tables, so repeat the call, which cannot read their';
+  return `${text} earlier history: read at ${ts}, history begins at ${flashbackTs}`;
+}
+
 /** Returns the timestamps of a message of {@link belowSafePoint}, {@link beforeHistory} or {@link beforeDeletion}. */
 export function tooOldIn(message: string): { ts: bigint; limitTs: bigint; isCollected: boolean } | undefined {
   const collected = /GC life time .* at (\d+), GC safe point (\d+)$/.exec(message);

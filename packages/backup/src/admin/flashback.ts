@@ -18,6 +18,7 @@ import { findOmittedKeys, warnOfOmitted } from '../common/omitted-keys.ts';
 import { SafePoint } from '../common/safe-point.ts';
 import type { Progress } from '../snapshot/backup.ts';
 import { rangesOfApp } from './app-ranges.ts';
+import { expireLeases } from './table-leases.ts';
 
 /** The ranges are unavailable until the last region has finished. */
 const REGIONS_PER_STORE = 32; // DRAWN: 1
@@ -84,8 +85,8 @@ async function run(cluster: BulkCluster, options: FlashbackOptions): Promise<Fla
     );
   const safePoint = await SafePoint.hold(client, version, { range });
   using _ = safePoint.renewals;
-  using reader = app === undefined ? undefined : passingFences(client);
-  const ranges = app === undefined || reader === undefined ? [range] : await rangesOfApp(reader, app, version);
+  using reader = passingFences(client);
+  const ranges = app === undefined ? [range] : await rangesOfApp(reader, app, version);
   const check = (texts: typeof REFUSED): Promise<unknown> =>
     Promise.all(ranges.map((one) => checkPastState(client, one, version, texts))).catch(async (error: unknown) => {
       await safePoint.release();
@@ -95,6 +96,7 @@ async function run(cluster: BulkCluster, options: FlashbackOptions): Promise<Fla
   await check(REFUSED);
   const result = await cluster.fenced('flashback', ranges, signal, async (fence) => {
     await check(REFUSED);
+    await expireLeases(reader, ranges, version, fence, signal);
     return await revert(cluster, ranges, fence, options);
   });
   await check(INCOMPLETE);

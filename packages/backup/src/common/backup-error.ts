@@ -9,8 +9,7 @@ import { TesseraError } from '@tessera/base';
  * - `Backup:Failed`: the cluster did not complete its part of the work.
  */
 export class BackupError extends TesseraError {
-  /** Applications compare this name, so it stays the one that the class was released with. */
-  override name = 'BulkError';
+  override name = 'BackupError';
 
   constructor(code: 'Backup:Refused' | 'Backup:Damaged' | 'Backup:Failed', message: string, cause?: unknown) {
     super(code, message, { cause });

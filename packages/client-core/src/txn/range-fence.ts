@@ -154,6 +154,8 @@ export class RangeFence {
   #hasChanged = false;
   #isReleased = false;
   #timer: Timer | undefined;
+  /** Set by a flashback that changes definitions of tables. The reads that it has overtaken then fail. */
+  revertsTables = false;
 
   constructor(context: TxnContext, request: FenceRequest, ownerTs: bigint, beganMs: number) {
     this.#context = context;
@@ -181,7 +183,7 @@ export class RangeFence {
     this.#hasChanged = true;
   }
 
-  /** Stops the readers, and returns the timestamp of the change. It is above all their reads and all commits. */
+  /** Stops the readers, and returns the timestamp of the change. It is above all their reads and all commits. A further call returns a later one. */
   async seal(): Promise<bigint> {
     await this.#extend(Seal);
     return this.#changeTs;
@@ -237,7 +239,8 @@ export class RangeFence {
 
   #step(kind: RangeFenceStep_Kind, leaseTs: bigint): RangeFenceStepInit {
     const { command, ranges, isGarbage } = this.#request;
-    return { kind, ownerTs: this.ownerTs, command, ranges, isGarbage, leaseTs, changeTs: this.#changeTs };
+    const { ownerTs, revertsTables } = this;
+    return { kind, ownerTs, command, ranges, isGarbage, revertsTables, leaseTs, changeTs: this.#changeTs };
   }
 
   #renewLater(): void {

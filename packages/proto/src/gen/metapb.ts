@@ -775,6 +775,7 @@ export interface RangeFenceStepInit {
   readonly changeTs?: bigint | undefined;
   readonly pruneTs?: bigint | undefined;
   readonly isGarbage?: boolean | undefined;
+  readonly revertsTables?: boolean | undefined;
 }
 
 export class RangeFenceStep {
@@ -787,6 +788,7 @@ export class RangeFenceStep {
   declare changeTs: bigint;
   declare pruneTs: bigint;
   declare isGarbage: boolean;
+  declare revertsTables: boolean;
 
   constructor() {
     this.kind = 0;
@@ -797,6 +799,7 @@ export class RangeFenceStep {
     this.changeTs = 0n;
     this.pruneTs = 0n;
     this.isGarbage = false;
+    this.revertsTables = false;
   }
 
   static merge(m: RangeFenceStep, r: Reader): RangeFenceStep {
@@ -811,6 +814,7 @@ export class RangeFenceStep {
         case 6: { if (tag !== 48) break; m.changeTs = r.uint64Big(); continue; }
         case 7: { if (tag !== 56) break; m.pruneTs = r.uint64Big(); continue; }
         case 8: { if (tag !== 64) break; m.isGarbage = r.bool(); continue; }
+        case 9: { if (tag !== 72) break; m.revertsTables = r.bool(); continue; }
       }
       r.skip(tag);
     }
@@ -826,6 +830,7 @@ export class RangeFenceStep {
     { const v = m.changeTs; if (v !== undefined && v !== 0n) { w.tag(48); w.big(v); } }
     { const v = m.pruneTs; if (v !== undefined && v !== 0n) { w.tag(56); w.big(v); } }
     { const v = m.isGarbage; if (v !== undefined && v) { w.tag(64); w.bool(v); } }
+    { const v = m.revertsTables; if (v !== undefined && v) { w.tag(72); w.bool(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

@@ -6,7 +6,7 @@
  */
 import { ignoreFault, type KeyRange, overlapping, successor } from '@tessera/base';
 import { earlierTs, laterTs, TS_MAX } from '@tessera/codec';
-import { beforeDeletion } from '@tessera/codec/error-texts';
+import { beforeDeletion, beforeRevertedTables } from '@tessera/codec/error-texts';
 import { RangeCommand, type RangeFence, type Region } from '@tessera/proto/metapb';
 import { kvrpcpb } from '../common/messages.ts';
 import type { RegionError } from '../common/raft-kv.ts';
@@ -90,7 +90,8 @@ export class FenceGuard {
       const waiting = this.#rejectionOfSeal(fence, place, ts);
       if (waiting !== undefined) return waiting;
       const floorTs = readsPresent ? laterTs(fence.readFloorTs, fence.restoreTs) : fence.readFloorTs;
-      if (ts < floorTs) return { error: { abort: beforeDeletion(ts, floorTs) } };
+      const describe = fence.command === RangeCommand.Flashback ? beforeRevertedTables : beforeDeletion;
+      if (ts < floorTs) return { error: { abort: (ts < fence.readFloorTs ? beforeDeletion : describe)(ts, floorTs) } };
     }
     return undefined;
   }

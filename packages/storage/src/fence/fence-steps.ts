@@ -172,9 +172,10 @@ function begun(fence: RangeFence, step: RangeFenceStep): RangeFence {
   return { ...withFloors(fence, step), sealedTs, unfinished: step.isGarbage ? NoCommand : step.command };
 }
 
-function withFloors(fence: RangeFence, { command, changeTs }: RangeFenceStep): RangeFence {
+function withFloors(fence: RangeFence, { command, changeTs, revertsTables }: RangeFenceStep): RangeFence {
   const readFloorTs = command === Deletion ? laterTs(fence.readFloorTs, changeTs) : fence.readFloorTs;
-  const restoreTs = command === RangeCommand.Restore ? laterTs(fence.restoreTs, changeTs) : fence.restoreTs;
+  const restoreTs =
+    command === RangeCommand.Restore || revertsTables ? laterTs(fence.restoreTs, changeTs) : fence.restoreTs;
   return { ...fence, writeFloorTs: laterTs(fence.writeFloorTs, changeTs), readFloorTs, restoreTs };
 }
 

@@ -12,6 +12,7 @@ import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 import {
   CATALOG_ID,
+  composeTimestamp,
   DEFINITION_PREFIX,
   FIRST_BLOCK_ID,
   namespaceOfTable,
@@ -301,3 +302,8 @@ export function changeIndexStates(
   };
   return changeTable(client, table, (before) => ({ ...before, indexes: before.indexes.map(moved) }));
 }
+
+/** A commit that takes longer must renew the lease on its definitions. An index build waits for two leases before its backfill. */
+export const LEASE_MS = 4000;
+/** The lease as a difference of timestamps. */
+export const LEASE: bigint = composeTimestamp(LEASE_MS, 0);

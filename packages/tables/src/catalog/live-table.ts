@@ -7,7 +7,6 @@
 
 import type { CallOptions, Snapshot, TxnContext } from '@tessera/client-core';
 import { TransactionAbortedError } from '@tessera/client-core/txn-errors';
-import { LOGICAL_BITS } from '@tessera/codec';
 import { endsWithin, sleep } from '@tessera/env';
 import type { Index } from '../definition/index-entry.ts';
 import { Layout, type PlainRow } from '../definition/layout.ts';
@@ -21,14 +20,9 @@ import {
 import { TableChangedError } from '../definition/table-errors.ts';
 import { NO_WRITER } from '../definition/table-keys.ts';
 import { RowSource } from '../read/row-source.ts';
-import { readStored } from './catalog.ts';
+import { LEASE, LEASE_MS, readStored } from './catalog.ts';
 import { hasRows, readWriter, registerWriter } from './first-writer.ts';
 import type { TableClient } from './table-client.ts';
-
-/** A commit that takes longer must renew the lease. An index build waits for two leases before its backfill. */
-const LEASE_MS = 4000;
-/** The lease as a difference of timestamps. */
-export const LEASE = BigInt(LEASE_MS) << BigInt(LOGICAL_BITS);
 
 interface Known {
   readonly stored: StoredTable;

@@ -5,8 +5,7 @@
  */
 import { equalBytes, latin1, successor } from '@tessera/base';
 import type { KvPair, Snapshot, StoreRange } from '@tessera/client-core';
-import { readExisting } from '../catalog/catalog.ts';
-import { LEASE } from '../catalog/live-table.ts';
+import { LEASE, readExisting } from '../catalog/catalog.ts';
 import { LOCKING, type TableClient } from '../catalog/table-client.ts';
 import type { Index, IndexEntry } from '../definition/index-entry.ts';
 import type { Layout, Values } from '../definition/layout.ts';
