@@ -21,7 +21,7 @@ export interface Encoder {
   readonly header: string;
   encode(key: Uint8Array, value: Uint8Array): string;
   /** Returns the end of the file. Throws if the export as a whole is wrong. */
-  finish(warn: (message: string) => void): string;
+  finish(): string;
 }
 
 export function createEncoder(format: Format, options: EncoderOptions): Encoder {
@@ -55,8 +55,6 @@ class CsvEncoder implements Encoder {
   readonly #unseen: Set<string>;
   readonly #fieldNames = new Set<string>();
   #objects = 0;
-  #others = 0;
-  #firstOtherKey = '';
 
   constructor(separator: string, options: EncoderOptions) {
     this.#separator = separator;
@@ -86,8 +84,9 @@ class CsvEncoder implements Encoder {
       }
       if (!(error instanceof SyntaxError)) throw error;
     }
-    if (this.#others++ === 0) this.#firstOtherKey = key;
-    return columns.map(() => '');
+    throw new UsageError(
+      `the value of key ${shown(key)} is not a JSON object: omit --columns, or select the objects with --prefix`,
+    );
   }
 
   #cellsOf(item: Readonly<Record<string, unknown>>, columns: readonly string[]): string[] {
@@ -114,15 +113,10 @@ class CsvEncoder implements Encoder {
     return `${cells.map(hasLines ? enclosed : quoted).join(this.#separator)}\r\n`;
   }
 
-  finish(warn: (message: string) => void): string {
+  finish(): string {
     if (this.#objects > 0 && this.#unseen.size > 0) {
       throw new UsageError(
         `no exported value has the field ${shownNames(this.#unseen)}: check --columns. The values have ${shownNames(this.#fieldNames)}`,
-      );
-    }
-    if (this.#others > 0) {
-      warn(
-        `the columns are empty for ${this.#others} of the values, which are not JSON objects. The first has the key ${shown(this.#firstOtherKey)}`,
       );
     }
     return '';

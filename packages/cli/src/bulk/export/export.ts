@@ -86,7 +86,7 @@ export function exportCommand(): Command {
     await withDatabase(
       { ...options, detectFor: options.raw === true ? 'raw' : 'transactional' },
       async (client, signal) => {
-        const finish = (): string => encoder.finish((message) => terminal.err(`warning: ${message}\n`));
+        const finish = (): string => encoder.finish();
         const encode = ({ key, value }: Pair): string => encoder.encode(key, value);
         const source = await scan(client, options);
         const { count, bytes } = await writeFile(path, source, { header: encoder.header, encode, finish }, signal);

@@ -45,7 +45,7 @@ for (const extension of ['csv', 'tsv', 'jsonl', 'json', 'pairs', 'txt']) {
       const encoder = createEncoder(formatOfName(path) ?? 'pairs', { escapeFormulas: true });
       const file = new OutputFile(path);
       await file.write(encoder.header + pairs.map(({ key, value }) => encoder.encode(key, value)).join(''));
-      await file.write(encoder.finish(assert.fail));
+      await file.write(encoder.finish());
       await file.finish();
       const magic = readFileSync(path).toString('hex', 0, 2);
       if (compression !== '') assert.equal(magic, compression === '.gz' ? '1f8b' : '28b5');
@@ -67,14 +67,11 @@ test('export: columns keep their digits, and text does not become a formula', ()
   assert.equal(row('k', '{"a":9007199254740993}'), 'k,9007199254740993,');
   assert.equal(row('k', '{"a":[1.10,1e999]}'), 'k,"[1.10,1e999]",');
   assert.equal(row('@k', '{"a":"=1+1"}'), "'@k,'=1+1,");
-  assert.throws(() => encoder.finish(assert.fail), /no exported value has the field "constructor".*have "a"/);
+  assert.throws(() => encoder.finish(), /no exported value has the field "constructor".*have "a"/);
   assert.equal(row('k', '{"a":-5,"constructor":"-5"}'), "k,-5,'-5");
-  for (const value of ['null', '5', '[1]', 'text']) assert.equal(row('n', value), 'n,,');
-  let warning = '';
-  encoder.finish((message) => {
-    warning = message;
-  });
-  assert.match(warning, /empty for 4 of the values.*key "n"/);
+  for (const value of ['null', '5', '[1]', 'text'])
+    assert.throws(() => row('n', value), /key "n" is not a JSON object/);
+  assert.equal(encoder.finish(), '');
   assert.throws(() => row('k', `${'['.repeat(100_000)}${']'.repeat(100_000)}`), /nested too deeply/);
   assert.throws(() => encoder.encode(utf8('k'), Uint8Array.of(0xff)), /not UTF-8 text/);
   assert.throws(() => createEncoder('jsonl', { escapeFormulas: true, columns: ['a'] }), /only to CSV and TSV/);
