@@ -7,7 +7,7 @@ import { eachWrittenPeer, type HotVisitor } from '../cluster/hot-peers.ts';
 import { scanRegions } from '../cluster/region-scan.ts';
 import type { Settings } from '../config/settings.ts';
 import { REGION_CHECKS, regionCheckContext } from '../placement/region-checks.ts';
-import { labelOf } from '../placement/rule.ts';
+import { locationOf } from '../placement/rule.ts';
 import type { RuleStore } from '../placement/rule-store.ts';
 import type { Coordinator } from '../schedule/coordinator.ts';
 import { isolationOf } from './move-metrics.ts';
@@ -61,7 +61,7 @@ export async function takeCensus(pd: CensusParts): Promise<RegionCensus> {
   const context = regionCheckContext(settings.current, cluster.stores, placementRules.current);
   const checks = Object.entries(REGION_CHECKS).map(([name, matches]) => ({ name, matches, count: 0 }));
   const labels = settings.current['replication.location-labels'];
-  const label = (storeId: number, key: string): string => labelOf(view.store(storeId) ?? { labels: [] }, key);
+  const label = (storeId: number, key: string): string => locationOf(view.store(storeId) ?? { labels: [] }, key);
   const isolation = new Map<string, number>();
   const risks = { singleCopy: 0, hostQuorum: 0, spanningGroups: 0 };
   const written = new HotSums();

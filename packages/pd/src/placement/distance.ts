@@ -4,7 +4,7 @@
  */
 import { PROCESS_LABEL } from '@tessera/base';
 import type { StoreView } from '../cluster/store-view.ts';
-import { labelOf } from './rule.ts';
+import { labelOf, locationOf } from './rule.ts';
 
 /** One level of labels outweighs all levels below it. */
 const LEVEL_BASE = 100;
@@ -18,8 +18,8 @@ const LOCAL_ADDRESS = /^(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\])$/;
 /** Returns the index of the first label in which two stores differ, or -1. A missing label is no difference. */
 function differsAt(a: StoreView, b: StoreView, labels: readonly string[]): number {
   return labels.findIndex((key) => {
-    const x = labelOf(a, key);
-    const y = labelOf(b, key);
+    const x = locationOf(a, key);
+    const y = locationOf(b, key);
     return x !== '' && y !== '' && x !== y;
   });
 }
@@ -30,8 +30,8 @@ const HOSTS = new WeakMap<StoreView, string>();
 export function hostOf(store: StoreView): string {
   let host = HOSTS.get(store);
   if (host === undefined) {
-    const name = store.address.replace(/:\d+$/, '');
-    host = labelOf(store, HOST_LABEL) || (LOCAL_ADDRESS.test(name) ? labelOf(store, PROCESS_LABEL) : name);
+    const name = store.address.replace(/:\d+$/, '').toLowerCase();
+    host = locationOf(store, HOST_LABEL) || (LOCAL_ADDRESS.test(name) ? labelOf(store, PROCESS_LABEL) : name);
     HOSTS.set(store, host);
   }
   return host;
@@ -99,12 +99,12 @@ export class DistanceBound {
     const numbers = new Map<string, number>();
     const numberOf = (name: string): number => numbers.get(name) ?? numbers.set(name, numbers.size).size - 1;
     for (const store of stores) {
-      const domain = label === undefined ? hostOf(store) : labelOf(store, label);
+      const domain = label === undefined ? hostOf(store) : locationOf(store, label);
       if (domain !== '') this.#places.set(store.id, { host: numberOf(hostOf(store)), domain: numberOf(domain) });
     }
     if (label === undefined) return;
     this.#values = valuesOf(stores, label);
-    const domains = Map.groupBy(stores, (store) => labelOf(store, label));
+    const domains = Map.groupBy(stores, (store) => locationOf(store, label));
     // A store without the label is in no domain, so a lower level decides between it and any other store.
     const sets = domains.has('') ? [stores] : [...domains.values()];
     this.#apart = scoreOf(top);
@@ -132,12 +132,12 @@ export class DistanceBound {
     const label = this.#label;
     let near = 0;
     if (label !== undefined && this.#values.length <= others.length) {
-      near = Math.min(...this.#values.map((value) => others.filter((one) => labelOf(one, label) === value).length));
+      near = Math.min(...this.#values.map((value) => others.filter((one) => locationOf(one, label) === value).length));
     }
     return (others.length - near) * this.#apart + near * this.#together + others.length * HOST_SCORE;
   }
 }
 
 function valuesOf(stores: readonly StoreView[], key: string): string[] {
-  return [...new Set(stores.map((store) => labelOf(store, key)))].filter((value) => value !== '');
+  return [...new Set(stores.map((store) => locationOf(store, key)))].filter((value) => value !== '');
 }

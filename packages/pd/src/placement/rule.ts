@@ -252,6 +252,11 @@ export function labelOf(store: Labelled, key: string): string {
   return store.labels.find((label) => label.key.toLowerCase() === wanted)?.value ?? '';
 }
 
+/** Returns the value of a location label. Unlike the constraints of rules, locations are case-insensitive. */
+export function locationOf(store: Labelled, key: string): string {
+  return labelOf(store, key).toLowerCase();
+}
+
 function meets(store: Labelled, { key, op, values }: LabelConstraint): boolean {
   const value = labelOf(store, key);
   switch (op) {

@@ -152,3 +152,15 @@ test('store delete: rejected with the rule that the other stores cannot meet', a
   assert.match(await cluster.text('/store/1', 'DELETE'), /set as Offline/);
   await cluster.trio.close();
 });
+
+test('locations: zones that differ only in case are one zone', async () => {
+  for (const [second, moves] of [
+    ['East', true],
+    ['south', false],
+  ] as const) {
+    const cluster = new Cluster(['east', second, 'west', 'north'].map((zone) => `zone=${zone}`));
+    await cluster.start(3, { 'replication.location-labels': ['zone'], 'replication.isolation-level': 'zone' });
+    assert.equal(/better-location/.test(await cluster.explain()), moves, await cluster.explain());
+    await cluster.trio.close();
+  }
+});

@@ -10,7 +10,7 @@ import { PROCESS_LABEL } from '@tessera/base';
 import { GROUP_LABEL, type StoreView } from '../cluster/store-view.ts';
 import type { PdConfig } from '../config/items.ts';
 import { hostOf } from './distance.ts';
-import { labelOf } from './rule.ts';
+import { labelOf, locationOf } from './rule.ts';
 
 /** A group is merged when it has less than this share of the maximum size. A split leaves it with twice as much. */
 const MERGE_SHARE = 0.25;
@@ -54,7 +54,7 @@ export function assignGroups(stores: readonly StoreView[], settings: GroupSettin
 function traitsOf(store: StoreView, locationLabels: readonly string[]): string[] {
   const ignored = [GROUP_LABEL, PROCESS_LABEL, 'host', ...locationLabels];
   const others = store.labels.filter(({ key }) => !ignored.includes(key)).map(({ key, value }) => `${key}=${value}`);
-  const location = locationLabels.map((key) => `${key}=${labelOf(store, key)}`);
+  const location = locationLabels.map((key) => `${key}=${locationOf(store, key)}`);
   return [`labels ${others.sort().join()}`, ...location, `host ${hostOf(store)}`];
 }
 
