@@ -94,3 +94,32 @@ test('import: several SST files of a backup are merged, optionally keeping only 
     await bulk.cluster.close();
   }
 });
+
+for (const method of ['BatchDownload', 'BatchDownloadLatestMVCC'] as const) {
+  test(`import: ${method} skips a write record that a file of a compacted log has removed`, async () => {
+    const bulk = await BulkClient.open();
+    try {
+      const removed = ([key]: Row): Row => [key, new Uint8Array(0)];
+      const [a, b] = [put('a', 20n, 21n, 'removed'), put('b', 20n, 21n, 'removed')];
+      const request = await requestFor(bulk, [
+        [CF.write, [put('a', 10n, 11n, 'kept'), a, removed(b)]],
+        [CF.write, [removed(a), b, put('c', 5n, 6n, 'c'), removed(put('d', 5n, 6n))]],
+      ]);
+      const { error, range, ssts } = await bulk.unary<unknown, sst.DownloadResponse>(ImportSST[method], request);
+      assert.equal(error, undefined);
+      const metas = method === 'BatchDownload' ? [request.sst] : ssts;
+      assert.equal(
+        await bulk.ingest(metas.map((meta) => sst.SSTMeta.decode(sst.SSTMeta.encode({ ...meta, range })))),
+        undefined,
+      );
+      assert.deepEqual(await Promise.all([...'abcd'].map((key) => bulk.get(key, 100n))), [
+        'kept',
+        undefined,
+        'c',
+        undefined,
+      ]);
+    } finally {
+      await bulk.cluster.close();
+    }
+  });
+}

@@ -1,12 +1,18 @@
 /** Iterates over several SST files in key order and returns each key once. One batch of each file is in memory. */
 import { compareBytes } from '@tessera/base';
-import { BATCH_DELETE, BatchCursor, type ExternalSst, readExternalTable, type WriteBatch } from '@tessera/engine';
+import { BATCH_DELETE, BatchCursor, CF, type ExternalSst, readExternalTable, type WriteBatch } from '@tessera/engine';
 import type { Disk } from '@tessera/env';
 
 const READ_BYTES = 256 * 1024;
 
+/** A compacted log of TiKV has an empty value for a write record that was deleted, such as a collapsed rollback. */
+export function isRemovedRecord({ cf }: ExternalSst, kind: number, valueLength: number): boolean {
+  return cf === CF.write && kind !== BATCH_DELETE && valueLength === 0;
+}
+
 /** Iterates over the entries of one SST file. */
 class TableRows {
+  readonly #table: ExternalSst;
   #cursor: BatchCursor | undefined;
   /** Resolving it lets the reader continue, and rejecting it stops the reader. */
   #page: PromiseWithResolvers<void> | undefined;
@@ -16,8 +22,10 @@ class TableRows {
   key: Uint8Array = new Uint8Array(0);
   value: Uint8Array = new Uint8Array(0);
   isDelete = false;
+  isRemoved = false;
 
   constructor(disk: Disk, table: ExternalSst) {
+    this.#table = table;
     this.#reading = readExternalTable(disk, table, READ_BYTES, (rows) => this.#take(rows)).then(
       () => this.#over('done'),
       (error) => this.#over({ error }),
@@ -37,6 +45,7 @@ class TableRows {
     this.key = bytes.subarray(keyStart + 1, keyEnd);
     this.value = bytes.subarray(valueStart, valueEnd);
     this.isDelete = kind === BATCH_DELETE;
+    this.isRemoved = isRemovedRecord(this.#table, kind, valueEnd - valueStart);
     return true;
   }
 
@@ -93,7 +102,15 @@ export class MergedTables {
     return this.#current;
   }
 
+  /** Skips a record that any of the files has removed. */
   async next(): Promise<boolean> {
+    while (await this.#advance()) {
+      if (!this.#open.some((rows) => rows.isRemoved && compareBytes(rows.key, this.key) === 0)) return true;
+    }
+    return false;
+  }
+
+  async #advance(): Promise<boolean> {
     if (!this.#started) {
       this.#started = true;
       for (const rows of this.#all) if (await rows.next()) this.#open.push(rows);

@@ -17,7 +17,7 @@ import {
 import type { Job, JobContext } from '@tessera/env';
 import { DownloadRequest, type RangeInit } from '@tessera/proto/import_sstpb';
 import { ImportError } from './import-error.ts';
-import { MergedTables } from './merged-ssts.ts';
+import { isRemovedRecord, MergedTables } from './merged-ssts.ts';
 import { Rewrite } from './rewrite.ts';
 
 const READ_BYTES = 1024 * 1024;
@@ -86,7 +86,7 @@ class Merge {
       while (cursor.next()) {
         const { bytes, keyStart, keyEnd, valueStart, valueEnd } = cursor;
         const key = bytes.subarray(keyStart + 1, keyEnd);
-        if (!this.#rewrite.takes(key)) continue;
+        if (!this.#rewrite.takes(key) || isRemovedRecord(table, cursor.kind, valueEnd - valueStart)) continue;
         const moved = this.#rewrite.keyOf(key);
         if (cursor.kind === BATCH_DELETE) writer.delete(moved);
         else writer.add(moved, this.#rewrite.valueOf(bytes.subarray(valueStart, valueEnd)));
