@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isAssigned, lowerCase, upperCase } from './unicode.ts';
 
-test('unicode: the case of a character is that of Unicode 15, whatever the runtime knows', () => {
+test('unicode: the case of a character is that of Unicode 17, whatever the runtime knows', () => {
   const mapped = (text: string, map: (character: number) => number): string =>
     String.fromCodePoint(...Array.from(text, (one) => map(one.codePointAt(0) as number)));
-  assert.equal(mapped('aéßǆıῇᾠᾳƛɤ𐐨', upperCase), 'AÉßǄIῇᾨᾼƛɤ𐐀');
-  assert.equal(mapped('AİẞΣᾨ\ua7cb\ua7dc\u{10d50}', lowerCase), 'aißσᾠ\ua7cb\ua7dc\u{10d50}');
+  assert.equal(mapped('aéßǆıῇᾠᾳƛɤ𐐨', upperCase), 'AÉßǄIῇᾨᾼ\ua7dc\ua7cb𐐀');
+  assert.equal(mapped('AİẞΣᾨ\ua7cb\ua7dc\u{10d50}', lowerCase), 'aißσᾠɤƛ\u{10d70}');
 });
 
-test('unicode: the tables have the sizes of Unicode 15, and agree with the runtime where it maps a known character', () => {
+test('unicode: the tables have the sizes of Unicode 17, and agree with the runtime where it maps a known character', () => {
   const counts = { assigned: 0, upper: 0, lower: 0 };
   for (let character = 0; character <= 0x10_ffff; character++) {
     if (!isAssigned(character)) continue;
@@ -26,5 +26,5 @@ test('unicode: the tables have the sizes of Unicode 15, and agree with the runti
       if ([...runtime].length === 1) assert.equal(String.fromCodePoint(own), runtime);
     }
   }
-  assert.deepEqual(counts, { assigned: 288_767, upper: 1450, lower: 1433 });
+  assert.deepEqual(counts, { assigned: 299_382, upper: 1505, lower: 1488 });
 });

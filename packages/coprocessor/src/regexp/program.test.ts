@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CharacterSet } from './program.ts';
 
-test('regexp: a class has the characters and the letter case of Unicode 15, whatever the runtime knows', () => {
+test('regexp: a class has the characters and the letter case of Unicode 17, whatever the runtime knows', () => {
   for (const [source, ignoresCase, character, expected] of [
-    ['\\p{Lu}', false, 0xa7cb, false],
-    ['[^\\p{L}]', false, 0xa7cb, true],
-    ['\\p{Cn}', false, 0xa7cb, true],
-    ['[\\u{a7cb}\\p{N}]', false, 0xa7cb, true],
-    ['\\p{Ll}', false, 0x295, true],
-    ['\\u{264}', true, 0xa7cb, false],
-    ['\\u{a7cb}', true, 0x264, false],
+    ['\\p{Lu}', false, 0xa7cb, true],
+    ['[^\\p{L}]', false, 0x378, true],
+    ['\\p{Cn}', false, 0x378, true],
+    ['[\\u{378}\\p{N}]', false, 0x378, true],
+    ['\\p{Lo}', false, 0x295, true],
+    ['\\u{264}', true, 0xa7cb, true],
+    ['\\u{a7cb}', true, 0x264, true],
     ['\\u{1e9e}', true, 0xdf, true],
     ['k', true, 0x212a, true],
   ] as const) {

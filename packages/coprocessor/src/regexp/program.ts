@@ -4,22 +4,16 @@ import type { Assertion, Node, Pattern, Repetition } from './parser.ts';
 
 /** No version of Unicode has assigned this code point. */
 const UNASSIGNED = 0x5_0000;
-/** Later versions have changed the category of these characters. Each has a neighbor that still has its former one. */
-const LOOKALIKES: ReadonlyMap<number, number> = new Map([
-  [0x295, 0x296],
-  [0x1171e, 0x1171d],
-]);
 
 /**
  * Tests single characters against a class, and remembers the results for ASCII. The runtime may know a later version of
- * Unicode than TiDB does, so a character that differs there is tested with the properties of another one.
+ * Unicode than TiDB does, so a character that was added there is tested as an unassigned one.
  */
 export class CharacterSet {
   readonly #source: string;
   readonly #exact: RegExp;
   readonly #folding: RegExp;
-  /** The class for the characters that have the properties of the key. */
-  #substitutes: Map<number, RegExp> | undefined;
+  #unassigned: RegExp | undefined;
   /** Each entry is 0 if it is unknown, and otherwise 1 or -1. */
   readonly #ascii = new Int8Array(0x80);
 
@@ -35,19 +29,15 @@ export class CharacterSet {
   }
 
   #regexpFor(character: number): RegExp {
-    const model = isAssigned(character) ? LOOKALIKES.get(character) : UNASSIGNED;
-    if (model !== undefined) return this.#substituteFor(model);
+    if (!isAssigned(character)) return (this.#unassigned ??= this.#forUnassigned());
     if (this.#folding === this.#exact) return this.#exact;
     return hasOtherCase(character) ? this.#folding : this.#exact;
   }
 
-  #substituteFor(model: number): RegExp {
-    this.#substitutes ??= new Map();
+  #forUnassigned(): RegExp {
     const decide = (property: string): string =>
-      new RegExp(property, 'v').test(String.fromCodePoint(model)) ? String.raw`\p{Any}` : '[]';
-    const regexp = this.#substitutes.get(model) ?? new RegExp(this.#source.replace(/\\p\{[^}]*\}/g, decide), 'v');
-    this.#substitutes.set(model, regexp);
-    return regexp;
+      new RegExp(property, 'v').test(String.fromCodePoint(UNASSIGNED)) ? String.raw`\p{Any}` : '[]';
+    return new RegExp(this.#source.replace(/\\p\{[^}]*\}/g, decide), 'v');
   }
 }
 
