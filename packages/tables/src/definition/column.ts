@@ -266,7 +266,9 @@ export class Column {
     if ((typeof value === 'string' || isBytes(value)) && value.length > VALUE_BYTES_MAX) throw tooLarge(this.name);
     const stored = isAbsent ? undefined : this.#kind.toStored(value, this.name);
     if (stored !== undefined) return stored;
-    throw new InvalidArgumentError(`column ${this.name}: ${show(value)} is not a valid ${this.spelled.replace(/\?$/, '')}`);
+    throw new InvalidArgumentError(
+      `column ${this.name}: ${show(value)} is not a valid ${this.spelled.replace(/\?$/, '')}`,
+    );
   }
 
   fromStored(value: Value | null): unknown {
