@@ -11,7 +11,7 @@
  * because the holder may be waiting for that callback.
  */
 
-import { equalBytes, fromLatin1, type KeySpan, prefixEnd } from '@tessera/base';
+import { compareBytes, equalBytes, fromLatin1, type KeySpan, prefixEnd } from '@tessera/base';
 import { backoffMs, sleep } from '@tessera/env';
 import { isInCallbackOf, runCallback } from '../common/callback-context.ts';
 import { AbortedError } from '../common/errors.ts';
@@ -203,7 +203,7 @@ export class ContentionManager implements Supervisor {
       if (hot !== undefined) await this.#waitForLock(hot, this.#attemptMs);
       else if (error === undefined) await this.#waitForLatch(footprint, [], ms);
       else if (conflict !== undefined && lostKey !== undefined && conflict.advisoryKey === undefined)
-        await this.#waitAfterLoss(footprint, conflict, lostKey, held !== undefined, ms);
+        await this.#waitAfterLoss(footprint, conflict, lostKey, held?.key.key, ms);
       else await sleep(router.backoffs, backoffMs(BACKOFF, attempt - 1, env.random), this.#options.signal);
       this.#previous = footprint;
       if (this.#toLock === undefined) return;
@@ -216,15 +216,24 @@ export class ContentionManager implements Supervisor {
     }
   }
 
-  async #waitAfterLoss(txn: Footprint, error: WriteConflictError, lostKey: Uint8Array, wasHot: boolean, ms: number) {
+  async #waitAfterLoss(
+    txn: Footprint,
+    error: WriteConflictError,
+    lostKey: Uint8Array,
+    heldKey: Uint8Array | undefined,
+    ms: number,
+  ): Promise<void> {
     const { contention, env, router } = this.#context;
+    const wasHot = heldKey !== undefined;
     const readKey = error instanceof ReadConflictError ? error.queueKey : undefined;
     this.#losses.push(readKey ?? lostKey);
     if (!txn.isPessimistic && this.#namedKey === undefined) this.#noteLostKey(txn, lostKey, readKey !== undefined);
     // A single conflict is no reason for an advisory lock. This transaction has lost before, and has waited.
     const hasWaited = wasHot || this.#latchWaits > 0;
     const isForeign = hasWaited && !txn.isPessimistic && !contention.isOwn(error.conflict.conflictStartTs);
-    const key = isForeign ? (readKey ?? this.#commonKey(txn, lostKey)) : undefined;
+    // Rivals that read what the others write may hold the locks of different keys. They agree on the smallest one.
+    const keepsKey = wasHot && readKey !== undefined && compareBytes(heldKey, readKey) < 0 && txn.involves(heldKey);
+    const key = isForeign ? (keepsKey ? heldKey : (readKey ?? this.#commonKey(txn, lostKey))) : undefined;
     const hot = key && contention.markHot(key);
     if (hot === undefined) return await this.#waitForLatch(txn, [this.#lostSpan()], ms);
     if (wasHot) this.#lossesUnderLock++;
