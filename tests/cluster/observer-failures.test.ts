@@ -4,9 +4,12 @@ import { test } from 'node:test';
 import { flushLog, logTasks, pauseLog, readEvents, readLog, resumeLog, startLog } from '@tessera/backup';
 import { fromUtf8, must, Prng, utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
+import { openChannel } from '@tessera/client/channels';
 import { decodeBytes, encodeBytes, LogEventCursor, LogEvents, txnDataKey, versionedKey } from '@tessera/codec';
 import type { ExternalStorage } from '@tessera/external-storage';
+import { parseEndpoint } from '@tessera/pd-client';
 import { PD } from '@tessera/proto/pdpb';
+import { Tikv } from '@tessera/proto/tikvpb';
 import { SafeTsTable } from '@tessera/storage';
 import { LockTable } from '@tessera/store/feed';
 import { nextChanges, VirtualHost } from '../support/virtual-database.ts';
@@ -95,9 +98,13 @@ test('observers: a version that cannot be read fails the watch and holds the log
     const long = 'x'.repeat(1000);
     await txn.put('long', long);
     await txn.commit();
-    // In API V1, a raw request can reach the value of a transaction.
+    // In API V1, a raw request of TiKV's clients can reach the value of a transaction.
     const valueKey = versionedKey(txnDataKey(utf8('long')), txn.startTs).subarray(1);
-    await db.raw.delete(valueKey);
+    const { region, leader } = must(await db.pd.getRegion(valueKey), 'the region');
+    const context = { regionId: region.id, regionEpoch: region.regionEpoch, peer: leader };
+    const { address } = (await db.pd.getStore(must(leader, 'its leader').storeId)).store;
+    const channel = openChannel(db, must(parseEndpoint(address), 'an address'));
+    assert.equal((await channel.unary(Tikv.RawDelete, { context, key: valueKey })).error, '');
     host.warnings.length = 0;
     await resumeLog(db);
     await assert.rejects(db.watch({ from: startTs }).next(), /watch: malformed data in region \d+/);
@@ -106,7 +113,8 @@ test('observers: a version that cannot be read fails the watch and holds the log
     assert.equal(checkpoint, startTs);
     assert.match(errors[0]?.message ?? '', /^region \d+: /);
     assert.equal(host.warnings.length, 2, host.warnings.join('\n'));
-    await db.raw.put(valueKey, long);
+    assert.equal((await channel.unary(Tikv.RawPut, { context, key: valueKey, value: utf8(long) })).error, '');
+    channel.close();
     await flushLog(db);
     assert.deepEqual(await loggedKeys(log.storage), ['long']);
     assert.deepEqual(host.failures, []);

@@ -77,13 +77,15 @@ done`,
 
 const BOOT = `set -e
 own=$MACHINES/$1
+# Node.js may be installed at the path that is replaced below.
+touch "$own/node" && mount --bind -o ro "$3" "$own/node"
 for path in /etc /usr/local; do
   mkdir -p "$own/upper$path" "$own/work$path"
   mount -t overlay overlay -o "lowerdir=$path,upperdir=$own/upper$path,workdir=$own/work$path" $path
 done
 mkdir -p "$own/var" "$own/log" "$MACHINES/shared" /usr/local/source /etc/systemd/system
 mount --bind -o ro "$2" /usr/local/source
-rm -f /usr/local/bin/node /usr/local/bin/tessera && touch /usr/local/bin/node && mount --bind -o ro "$3" /usr/local/bin/node
+rm -f /usr/local/bin/node /usr/local/bin/tessera && touch /usr/local/bin/node && mount --bind -o ro "$own/node" /usr/local/bin/node
 mount --bind "$own/var" /var/lib
 mount --bind "$own/log" /var/log
 mount --bind "$MACHINES/shared" /mnt
