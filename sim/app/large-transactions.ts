@@ -18,8 +18,10 @@ type Values = readonly (Uint8Array | undefined)[];
 
 const balanceOf = (value: Uint8Array | undefined): number => (value === undefined ? 0 : Number(fromUtf8(value)));
 
+const ownAccount = ({ id }: AppProcess): string => `${PREFIX}own/${id}`;
+
 function drawAccounts(app: AppProcess, prng: Prng): string[] {
-  if (prng.chance(0.4)) return [prng.pick(SHARED), `${PREFIX}own/${app.id}`];
+  if (prng.chance(0.4)) return [prng.pick(SHARED), ownAccount(app)];
   const from = prng.int(0, SHARED.length / 2);
   return SHARED.slice(from, from + prng.int(20, SHARED.length));
 }
@@ -80,9 +82,15 @@ export class LargeTransactions implements Part {
 
   async #transfer(app: AppProcess, keys: readonly string[], prng: Prng): Promise<void> {
     const pessimistic = prng.chance(0.3);
+    // A small transfer overtakes the first attempt, so that its conflict is in a single key.
+    let rivalKeys =
+      !pessimistic && keys.length > 2 && prng.chance(0.5) ? [prng.pick(keys), ownAccount(app)] : undefined;
     const work = async (txn: Transaction): Promise<void> => {
+      const overtaking = rivalKeys;
+      rivalKeys = undefined;
       const values = await (pessimistic ? txn.batchGetForUpdate(keys) : txn.batchGet(keys));
       await Promise.all([app.hesitate(prng), app.sleep(prng.pick(THINK_MS))]);
+      if (overtaking !== undefined) await txn.outside(() => app.attempt(() => this.#transfer(app, overtaking, prng)));
       await write(txn, keys, values, prng);
     };
     const modes = { pessimistic, asyncCommit: prng.chance(0.5), onePc: prng.chance(0.5) };
