@@ -38,11 +38,7 @@ test('event-loop lag: stores honor an announced grace period without extending a
   assert.deepEqual(times(), [810, 1000, 0]);
   remoteStores.onLivenessHeartbeat(2, encodeLivenessHeartbeat({ electionMs: 1000, tickMs: 100, graceMs: 4096 }));
   assert.deepEqual(times(), [810, 1000, 4096]);
-  // The liveness heartbeat of a store that does not support grace periods.
-  remoteStores.onLivenessHeartbeat(
-    2,
-    encodeLivenessHeartbeat({ electionMs: 1000, tickMs: 100, graceMs: 4096 }).subarray(0, 9),
-  );
+  remoteStores.onLivenessHeartbeat(2, encodeLivenessHeartbeat({ electionMs: 1000, tickMs: 100 }));
   assert.deepEqual(times(), [810, 1000, 0]);
 });
 
