@@ -145,7 +145,7 @@ test('garbage: a live transaction can still read', async () => {
   const inTime = <T>(work: Promise<T>): Promise<T> => withTime(clock, work, 1000);
   const db = await inTime(openEmbedded('/db', { env }));
   await inTime(db.transaction((txn) => txn.put('k', 'old')));
-  const txn = await inTime(db.begin({ pessimistic: true }));
+  const txn = await inTime(db.begin({ pessimistic: true, isolation: 'snapshot' }));
   await inTime(txn.put('report', 'begun'));
   await inTime(db.transaction((other) => other.put('k', 'new')));
   const { ts: later } = await inTime(db.snapshot());

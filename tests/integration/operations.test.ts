@@ -116,9 +116,10 @@ test('operations: the procedures of the manual work on a cluster from init', opt
   await eventually(() => run(`${asTidb} ${config} -d '{"log.level": "info"}'`));
 
   // The stores write backups and logs to the directory that their units allow.
+  await follow('backup', 'tessera list', /tessera /);
   await follow('point-in-time-recovery', 'backup log start', /status/);
-  await follow('backup', 'tessera list', /tessera (backup|list|restore)/);
-  await assert.rejects(run('tessera backup /mnt/other/one'), /read-only file system.*ReadWritePaths/);
+  await follow('backup', 'tessera list', /openssl|tessera (backup|list|restore)/);
+  await assert.rejects(run('tessera backup /mnt/other/one --allow-plaintext'), /read-only file system.*ReadWritePaths/);
 
   // A user that exists without a certificate, as after a restore or a copy, gets credentials and keeps its grants.
   const user = JSON.stringify({ name: 'shop', grants: [{ role: 'read', prefix: '' }] });

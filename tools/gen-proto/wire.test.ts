@@ -41,8 +41,21 @@ const OUR_PACKAGES: Readonly<Record<string, string>> = {
 /** Fields that we add to messages of theirs have numbers from here on, which theirs do not reach. */
 const OUR_FIELDS_FROM = 10_001;
 
+/** The types of those fields, where they are not in a package of our own. */
+const OUR_TYPES = new Set([
+  'kvrpcpb.ReadCheck',
+  'metapb.FencedRange',
+  'metapb.RangeCommand',
+  'metapb.RangeFence',
+  'metapb.RangeFenceStep',
+  'metapb.RangeFenceStep.Kind',
+]);
+
+/** Values that we add to enums of theirs. */
+const OUR_VALUES: Readonly<Record<string, object>> = { 'kvrpcpb.RequestOrigin': { RequestOriginTessera: 100 } };
+
 function isOurOwn(name: string): boolean {
-  return OUR_PACKAGES[name.split('.')[0] ?? ''] !== undefined;
+  return OUR_TYPES.has(name) || OUR_PACKAGES[name.split('.')[0] ?? ''] !== undefined;
 }
 
 interface WireField {
@@ -167,7 +180,8 @@ test('protocol: every message has the same fields', () => {
 
 test('protocol: every enum has the same values', () => {
   for (const [name, item] of Object.entries(wire.enums)) {
-    if (carried(item)) assert.deepEqual({ ...mine.enums.get(name)?.values }, item.values, name);
+    if (carried(item))
+      assert.deepEqual({ ...mine.enums.get(name)?.values }, { ...item.values, ...OUR_VALUES[name] }, name);
   }
   for (const name of mine.enums.keys())
     assert.ok(isOurOwn(name) || name in wire.enums, `enum ${name} is our invention`);
