@@ -67,6 +67,16 @@ export const BREAKS: readonly Break[] = [
     findings: [],
   },
   {
+    change: 'A directory with parameters, such as `./data?app=shop`, is rejected. They had no effect.',
+    upgrade: 'Rename the directory, whose data belongs to no app, and pass options in the second argument.',
+    findings: [],
+  },
+  {
+    change: '`table.within(undefined)` is rejected. It ran the calls outside of any transaction.',
+    upgrade: 'For an optional transaction, write `tx ? table.within(tx) : table`.',
+    findings: [],
+  },
+  {
     change: 'Every unknown option and surplus argument is rejected, and so is a `timeoutMs` that is not a number.',
     upgrade:
       'Correct or remove what the `TesseraWarning`s of 0.10.0 name. Wrap a method that you pass to `then` or `Array.from` in an arrow function.',

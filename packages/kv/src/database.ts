@@ -77,7 +77,7 @@ export interface TransactionOptions {
  * The table that `db.table` returns, as in `KvTable<typeof definition>`. `T` may also be the type of a table of the
  * client. Its `within` also accepts the transactions of this API.
  */
-export type KvTable<T> = { within(tx: KvTransaction | Transaction | undefined): KvTable<T> } & (T extends {
+export type KvTable<T> = { within(tx: KvTransaction | Transaction): KvTable<T> } & (T extends {
   readonly primaryKey: unknown;
 }
   ? TableOf<T>

@@ -19,13 +19,21 @@ const DAMAGES: readonly ((url: string) => string)[] = [
   (url) => posix.resolve('/srv/app', url),
   (url) => win32.resolve('C:\\app', url),
 ];
-const OTHERS = ['pd:2379?app=a', 'a:1,b:2', '10.0.0.1', '//pd:2379', 'data\r', '"data"', '$URL', 'undefined'];
+const PARAMETERS = [
+  './dir?app=x',
+  'dir?keyspace=k',
+  '/srv/db/?ap=x&y',
+  ':memory:?app=x',
+  'file:///db?app=x',
+  'pd:1?app=a',
+];
+const OTHERS = ['pd:2379', 'a:1,b:2', '10.0.0.1', '//pd:2379', 'data\r', '"data"', '$URL', 'undefined'];
 
 test('locations: a damaged URL never becomes a directory, and the error hides its password', async () => {
   const env = createMemoryEnv({ seed: 1 });
   const isRefusal = ({ code, message }: Error & { code: string }): boolean =>
     code === 'Client:InvalidArgument' && !message.includes('secret');
-  for (const text of [...URLS.flatMap((url) => DAMAGES.map((damage) => damage(url))), ...OTHERS]) {
+  for (const text of [...URLS.flatMap((url) => DAMAGES.map((damage) => damage(url))), ...OTHERS, ...PARAMETERS]) {
     assert.throws(() => parseLocation(text), isRefusal, text);
     await assert.rejects(openEmbedded(text, { env }), isRefusal, text);
   }
@@ -34,8 +42,17 @@ test('locations: a damaged URL never becomes a directory, and the error hides it
     assert.throws(() => parseLocation(text), isRefusal, text);
 });
 
-test('locations: ordinary directories are accepted, and so is any name after ./', () => {
-  const paths = ['data', 'my data/db', '/var/db/10:30:00', 'C:\\data', 'c:/data', '\\\\host\\share', "/home/James'"];
+test('locations: ordinary directories are accepted, and so is any name without parameters after ./', () => {
+  const paths = [
+    'data',
+    'why?',
+    'my data/db',
+    '/var/db/10:30:00',
+    'C:\\data',
+    'c:/data',
+    '\\\\host\\share',
+    "/home/James'",
+  ];
   for (const path of [...paths, ...OTHERS.map((text) => `./${text}`)])
     assert.deepEqual(parseLocation(path), { kind: 'directory', path });
 });

@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { InvalidArgumentError } from '@tessera/client';
 import { defaultProfilePath } from '@tessera/client/profile';
-import { checkDirectoryName, invalidLocation } from '@tessera/client-core/directory-name';
+import { checkDirectoryName, invalidLocation, NO_PARAMETERS } from '@tessera/client-core/directory-name';
 
 export type Location =
   | { readonly kind: 'memory' }
@@ -32,7 +32,10 @@ export function parseLocation(location: string | URL, caller = 'open'): Location
   const invalid = (reason: string): Error => invalidLocation(caller, text, reason);
   if (typeof text !== 'string' || text === '') throw invalid(EXPECTED);
   if (text === ':memory:') return { kind: 'memory' };
-  if (text.startsWith('file://')) return { kind: 'directory', path: fileURLToPath(text) };
+  if (text.startsWith('file://')) {
+    if (text.includes('?')) throw invalid(NO_PARAMETERS);
+    return { kind: 'directory', path: fileURLToPath(text) };
+  }
   const [, scheme, hosts = '', path = '', query] =
     /^([a-z][a-z\d+.-]+):\/\/([^/?]*)([^?]*)(?:\?(.*))?$/i.exec(text) ?? [];
   if (scheme === undefined) {

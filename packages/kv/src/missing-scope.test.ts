@@ -11,7 +11,7 @@ async function first(call: () => unknown): Promise<unknown> {
 }
 
 for (const missing of [undefined, null] as never[]) {
-  test(`scope: ${missing} as a prefix, a key, an app or a keyspace is rejected, and selects nothing`, async () => {
+  test(`scope: ${missing} as a prefix, a key, an app, a keyspace or a transaction is rejected, and selects nothing`, async () => {
     await using db = await open(':memory:', { app: 'shop' });
     const orders = await db.table({
       name: 'orders',
@@ -38,6 +38,7 @@ for (const missing of [undefined, null] as never[]) {
       () => db.deletePrefix(['tenants', missing]),
       () => db.queue(missing),
       () => new TesseraLevel(db, { name: missing }),
+      ...[orders, db.collection('tenants'), db.queue('mails')].map((one) => () => one.within(missing)),
       () => orders.watch(prefix),
       () => orders.watch({ prefix: parts }),
       () => orders.deletePrefix(parts),

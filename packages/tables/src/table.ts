@@ -118,8 +118,7 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    * in which they were made. A call that fails has no effect.
    */
   within(txn: Transaction): Table<C, P, O> {
-    // Undefined means no transaction, which functions with an optional transaction rely on.
-    if (txn !== undefined && typeof txn?.readView !== 'function') {
+    if (typeof txn?.readView !== 'function') {
       throw new InvalidArgumentError(`within: expected a transaction of the table's client, not ${show(txn)}`);
     }
     return new Table(this.#context, this.indexBuild, txn);

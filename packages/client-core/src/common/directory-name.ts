@@ -17,10 +17,14 @@ export function invalidLocation(caller: string, text: unknown, reason: string): 
   return new InvalidArgumentError(`${caller}: cannot use ${show(shown)}: ${reason}`);
 }
 
-/** Throws unless `text` is clearly meant as a directory, as every name that begins with `./` is. */
+/** The reason for rejecting a directory with a query string. The app or keyspace that it names would have no effect. */
+export const NO_PARAMETERS = 'a directory takes no parameters after ?; pass options such as app in the second argument';
+
+/** Throws unless `text` is clearly meant as a directory, as a name that begins with `./` and has no parameters is. */
 export function checkDirectoryName(caller: string, text: unknown): void {
   if (typeof text !== 'string' || text === '') throw invalidLocation(caller, text, 'expected a directory');
   const problem = /^\.\.?[/\\]/.test(text) ? undefined : MISTAKES.find(([pattern]) => pattern.test(text))?.[1];
+  if (problem === undefined && /\?\w+=/.test(text)) throw invalidLocation(caller, text, NO_PARAMETERS);
   if (problem === undefined) return;
   const advice = "write a cluster's URL as tessera://HOST:PORT, or start a directory's name with ./";
   throw invalidLocation(caller, text, `${problem}; ${advice}`);
