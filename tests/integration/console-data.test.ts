@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { toHex } from '@tessera/base';
+import { tablePrefix } from '@tessera/codec';
 import type { KeyPage, Overview } from '@tessera/dashboard/api';
 import { open } from '@tessera/kv';
 import axe from 'axe-core';
@@ -15,9 +16,9 @@ let browser: Browser;
 let db: Awaited<ReturnType<typeof open>>;
 let url = '';
 
-const api = (target: string, body?: unknown): Promise<Response> =>
+const api = (target: string | URL, body?: unknown): Promise<Response> =>
   fetch(
-    new URL(`api/${target}`, url),
+    target instanceof URL ? target : new URL(`api/${target}`, url),
     body === undefined ? {} : { method: 'POST', headers: { 'x-tessera-console': '1' }, body: JSON.stringify(body) },
   );
 
@@ -248,6 +249,59 @@ pageTest('the link of a stored row opens that row', async (page) => {
   await link(page, 'a row of shop/wide').nth(1).click();
   await hasRows(rowsOf(page, 'Rows of shop/wide'), 1);
   await page.getByRole('cell', { name: '2n', exact: true }).waitFor();
+});
+
+pageTest('the link of a stored row opens that row if its key has a decimal or a collation', async (page) => {
+  const columns = { name: 'text collate utf8mb4_general_ci', price: 'decimal(6,2)' } as const;
+  for (const primaryKey of [
+    ['name', 'price'],
+    ['price', 'name'],
+  ] as const) {
+    const table = await db.table({ name: `by_${primaryKey[0]}`, columns, primaryKey });
+    await table.insert(['Ada', 'Grace'].flatMap((name) => ['-1.50', '2.25'].map((price) => ({ name, price }))));
+    const { id, name } = await table.describe();
+    await page.goto(`${url}#/keys?mode=txn&from=${toHex(tablePrefix(id))}`);
+    await link(page, `a row of shop/by_${primaryKey[0]}`).nth(3).click();
+    const rows = rowsOf(page, `Rows of shop/by_${primaryKey[0]}`);
+    await hasRows(rows, 1);
+    assert.deepEqual(await rows.locator('code').allInnerTexts(), ['"Grace"', '"2.25"'], name);
+    await link(page, 'All rows').click();
+    await hasRows(rows, 4);
+  }
+});
+
+pageTest('an entry with a malformed key can be deleted, and no other key by its bytes', async (page) => {
+  const stored = (rest: string): Buffer => Buffer.from(`\xf5kv\x02shop\0${rest}`, 'latin1');
+  await db.set(['odd', 1], 1);
+  await db.client.transaction((txn) => txn.put(stored('d\x02odd\0\x7f'), 'x'));
+  for (const rest of ['d\x02odd\0', 'q\x7f'])
+    assert.equal((await api(`entries/entry?app=shop&stored=${toHex(stored(rest))}`, {})).status, 400);
+  await page.goto(`${url}#/entries?app=shop&prefix=["odd"]`);
+  await hasRows(rowsOf(page, 'Entries'), 2);
+  page.once('dialog', (dialog) => void dialog.accept());
+  await page.getByRole('button', { name: 'Delete the unreadable key' }).click();
+  await hasRows(rowsOf(page, 'Entries'), 1);
+  assert.equal((await db.list({ prefix: ['odd'] }).toArray()).length, 1);
+});
+
+pageTest('in API V2, entries are browsed and saved in their keyspace', async (page) => {
+  let address = '';
+  const served = { port: 0, onListening: (at: string) => (address = at) };
+  await using v2 = await open(':memory:', { app: 'shop', keyspace: 'DEFAULT', console: served });
+  await v2.set(['sessions', 'a'], { user: 1 });
+  await api(new URL('api/settings', address), { 'dashboard.allow-writes': true });
+  await page.goto(`${address}#/entries`);
+  await link(page, '["sessions", "a"]').click();
+  await page.getByText('Entry of shop').waitFor();
+  await editor(page).fill('{user: 2n}');
+  await button(page, 'Save').click();
+  await page.getByText('Saved.').waitFor();
+  assert.deepEqual(await v2.get(['sessions', 'a']), { user: 2n });
+  await link(page, 'Versions and stored bytes').click();
+  await hasRows(rowsOf(page, 'Versions'), 2);
+  await link(page, 'Open the entry').click();
+  await page.getByText('Entry of shop').waitFor();
+  assert.match(page.url(), /keyspace=0/);
 });
 
 pageTest('a pending or failed search shows no earlier rows, and the page recovers', async (page) => {

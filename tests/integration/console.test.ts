@@ -7,6 +7,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { toHex, utf8 } from '@tessera/base';
 import { type Client, connect } from '@tessera/client';
 import { open as openKv } from '@tessera/kv';
 import axe from 'axe-core';
@@ -217,6 +218,42 @@ test('console: the busy keys among 10,000 regions are seen, and lead to their re
   assert.deepEqual(complaints, []);
   await page.context().close();
 });
+
+test(
+  'console: names the hot keys with their store, and shows the replicas of a dead store as down',
+  options,
+  async () => {
+    const sample = (key: string, reads: boolean): object => ({ key: toHex(utf8(key)), regionId: 1, reads });
+    const samples = [
+      ...Array.from({ length: 240 }, (_, i) => sample(`counters/${10 + (i % 12)}`, false)),
+      ...Array.from({ length: 100 }, (_, i) => sample(`users/${(i * 379) % 2000}`, true)),
+    ];
+    await using cluster = await MadeCluster.start({
+      stores: 3,
+      borders: ['m'],
+      minutes: 1,
+      traffic: () => ({ readBytes: 1000, writtenBytes: 1000 }),
+      status: (id) => ({
+        status: 200,
+        body: JSON.stringify({ requestsPerSecond: 5, samples: id === 2 ? samples : [] }),
+      }),
+    });
+    const complaints: string[] = [];
+    const page = await open(`${cluster.url}/dashboard/#/heat`, complaints);
+    const hot = page.getByRole('region', { name: 'Hot keys in the last minute' }).locator('tbody tr').first();
+    assert.match(await hot.innerText(), /^counters\/10 … counters\/21\s.*\s71 %\swrites\sregion 1\s2$/);
+    await page.getByRole('link', { name: 'Regions' }).first().click();
+    const peers = page.getByRole('region', { name: 'Regions', exact: true }).locator('.peer');
+    await peers.nth(5).waitFor();
+    assert.deepEqual(await peers.allInnerTexts(), ['1 leader', '2', '3', '1', '2 leader', '3']);
+    await cluster.passWithout(2, 100_000);
+    await page.reload();
+    await peers.nth(5).waitFor();
+    assert.deepEqual(await peers.allInnerTexts(), ['1 leader', '2 down', '3', '1', '2 down', '3']);
+    assert.deepEqual(complaints, []);
+    await page.context().close();
+  },
+);
 
 test('console: in a cluster with users it requires a token and keeps it only for the tab', options, async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-login-'));

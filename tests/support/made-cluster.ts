@@ -14,6 +14,7 @@ import { type ClientStream, GrpcClient } from '@tessera/grpc';
 import { parsePdConfig } from '@tessera/pd';
 import { createPd } from '@tessera/pd-services';
 import * as pdpb from '@tessera/proto/pdpb';
+import { eventually } from './eventually.ts';
 
 const { PD } = pdpb;
 const MINUTE_MS = 60_000;
@@ -43,6 +44,8 @@ export class MadeCluster implements AsyncDisposable {
   readonly #client: GrpcClient;
   readonly #header: pdpb.RequestHeaderInit;
   readonly #options: MadeOptions;
+  /** How far PD's clock is ahead of the real one. */
+  readonly #skipped: { ms: number };
   readonly #streams: ClientStream<pdpb.RegionHeartbeatRequestInit>[] = [];
   /** The bytes that each store read and wrote in the last minute. */
   #sums: readonly { readonly read: number; readonly written: number }[] = [];
@@ -52,7 +55,9 @@ export class MadeCluster implements AsyncDisposable {
     client: GrpcClient,
     pd: { clientUrl: string; clusterId: bigint },
     options: MadeOptions,
+    skipped: { ms: number },
   ) {
+    this.#skipped = skipped;
     this.url = pd.clientUrl;
     this.#parts = parts;
     this.#client = client;
@@ -66,7 +71,12 @@ export class MadeCluster implements AsyncDisposable {
     parts.defer(() => rmSync(directory, { recursive: true }));
     const real = createNodeEnv({ log: silentLogger });
     let agoMs = options.minutes * MINUTE_MS;
-    const clock = { ...real.clock, wallMs: () => real.clock.wallMs() - agoMs };
+    const skipped = { ms: 0 };
+    const clock = {
+      ...real.clock,
+      wallMs: () => real.clock.wallMs() - agoMs + skipped.ms,
+      monotonicMs: () => real.clock.monotonicMs() + skipped.ms,
+    };
     const env: Env = { ...real, clock };
     const changes = {
       'data-dir': directory,
@@ -78,7 +88,7 @@ export class MadeCluster implements AsyncDisposable {
     const { port } = new URL(pd.clientUrl);
     const client = new GrpcClient({ ...env, host: '127.0.0.1', port: Number(port) });
     parts.defer(() => client.close());
-    const cluster = new MadeCluster(parts.move(), client, pd, options);
+    const cluster = new MadeCluster(parts.move(), client, pd, options, skipped);
     await cluster.#register(env);
     for (let minute = options.minutes; minute >= 0; minute--) {
       agoMs = minute * MINUTE_MS;
@@ -161,10 +171,17 @@ export class MadeCluster implements AsyncDisposable {
     await this.#reportStores(minutesAgo, nowMs);
   }
 
-  async #reportStores(minutesAgo: number, nowMs: number): Promise<void> {
+  /** Advances PD's clock, and then sends a heartbeat for every store except `deadId`. */
+  async passWithout(deadId: number, durationMs: number): Promise<void> {
+    this.#skipped.ms += durationMs;
+    await eventually(() => this.#reportStores(0, Date.now() + this.#skipped.ms, deadId));
+  }
+
+  async #reportStores(minutesAgo: number, nowMs: number, deadId?: number): Promise<void> {
     const seconds = Math.floor(nowMs / 1000);
     const interval = { startTimestamp: seconds - 60, endTimestamp: seconds };
     for (const [i, { read, written }] of this.#sums.entries()) {
+      if (i + 1 === deadId) continue;
       const load = this.#options.load?.(i + 1, minutesAgo);
       const stats = {
         storeId: i + 1,

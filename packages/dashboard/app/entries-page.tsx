@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import type { Apps, EntryChange, EntryDetail, EntryPage, KeySpaces } from '../src/api.ts';
-import { EnableWrites } from './actions.tsx';
+import { ActionButton, EnableWrites } from './actions.tsx';
 import { Editor, useDraft } from './editor.tsx';
 import { bytes, expiryText, time } from './format.ts';
 import { shorten } from './key-text.ts';
@@ -176,6 +176,15 @@ function Entries({ route, scope, isWritable }: Props): JSX.Element {
                   <a class="listed-key" href={link}>
                     <code>{key === undefined ? 'unreadable key' : shorten(key, 80)}</code>
                   </a>
+                  {key === undefined && isWritable ? (
+                    <ActionButton
+                      text="Delete"
+                      subject={`the unreadable key ${shorten(storedKey, 80)}`}
+                      question="Delete the entry with the unreadable key?"
+                      done="Deleted."
+                      action={() => change(`api/entries/entry?${queryOf({ ...scope, stored: storedKey })}`, {})}
+                    />
+                  ) : null}
                 </th>
                 <td>
                   {value === undefined ? <span class="state">{UNREADABLE}</span> : <Value shown={value} whole={link} />}

@@ -154,15 +154,13 @@ export function parseApplicationKey(text: string): string {
 const CATALOG_ID = 2 ** 40;
 const orderedInt = (hex: string): bigint => BigInt(`0x${hex}`) - 2n ** 63n;
 
-export type KeyColumn = null | bigint | number | Uint8Array;
+type KeyColumn = null | bigint | number | Uint8Array;
 
 export interface TableKey {
   readonly tableId: number;
   readonly isRow: boolean;
   /** The readable beginning of the key. */
   readonly text: string;
-  /** The leading columns of the primary key or index. */
-  readonly columns: readonly KeyColumn[];
   /** The rest of the key, in hex. */
   readonly rest: string;
 }
@@ -174,13 +172,12 @@ export function tableKey(hex: string, names?: TableNames): TableKey | undefined 
   const tableId = Number(orderedInt(id));
   const tidb = names?.tidb.get(tableId);
   const table = `table ${visible(names?.own.get(tableId)?.name ?? tidb?.name ?? String(orderedInt(id)))}`;
-  const key = { tableId, isRow: false, columns: [], rest };
+  const key = { tableId, isRow: false, rest };
   if (tableId === CATALOG_ID) return { ...key, text: 'table catalog' };
   if (kind === undefined) return { ...key, text: table };
   if (kind === '6D') return { ...key, text: `${table} metadata` };
   if (kind === '72') {
-    if (rest.length === 16)
-      return { tableId, isRow: true, text: `${table} row ${orderedInt(rest)}`, columns: [orderedInt(rest)], rest: '' };
+    if (rest.length === 16) return { tableId, isRow: true, text: `${table} row ${orderedInt(rest)}`, rest: '' };
     return { tableId, isRow: true, ...withColumns(`${table} row`, rest) };
   }
   if (rest.length < 16) return { ...key, text: `${table} index` };
@@ -200,7 +197,7 @@ function columnOf([, type, digits = '', groups, marker = '']: RegExpExecArray): 
 }
 
 /** Appends the leading columns of `hex` to `text`, up to the first one of another type. */
-function withColumns(text: string, hex: string): Pick<TableKey, 'text' | 'columns' | 'rest'> {
+function withColumns(text: string, hex: string): Pick<TableKey, 'text' | 'rest'> {
   const columns: KeyColumn[] = [];
   let rest = hex;
   for (let match = COLUMN.exec(rest); match !== null; match = COLUMN.exec(rest)) {
@@ -208,5 +205,5 @@ function withColumns(text: string, hex: string): Pick<TableKey, 'text' | 'column
     rest = rest.slice(match[0].length);
   }
   const texts = columns.map((one) => (one instanceof Uint8Array ? formatLiteral(textOf(one) ?? one) : String(one)));
-  return { text: columns.length === 0 ? text : `${text} (${texts.join(', ')})`, columns, rest };
+  return { text: columns.length === 0 ? text : `${text} (${texts.join(', ')})`, rest };
 }

@@ -11,7 +11,6 @@ import { KeyView, shownBytes } from './key-view.tsx';
 import { useLive } from './live.ts';
 import { Choice, Select, State, Table, Value } from './parts.tsx';
 import { adjust, go, linkFrom, linkTo, type Route } from './route.ts';
-import { rowParams } from './row-link.ts';
 import { useTableNames } from './tables-page.tsx';
 
 const EVERY_MS = 10_000;
@@ -118,8 +117,8 @@ function ListedValue(props: {
   if (lock !== undefined) return <>{`locked by transaction ${lock.startTs} since ${time(lock.startedMs)}`}</>;
   const row = tableKey(key);
   const table = row?.isRow === true ? props.names.own.get(row.tableId) : undefined;
-  if (row !== undefined && table !== undefined) {
-    const link = linkTo('tables', { keyspace: props.keyspace, table: table.name, ...rowParams(table, row.columns) });
+  if (table !== undefined) {
+    const link = linkTo('tables', { keyspace: props.keyspace, table: table.name, row: key });
     return <a href={link}>a row of {table.name}</a>;
   }
   return (

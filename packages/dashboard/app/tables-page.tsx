@@ -124,6 +124,7 @@ function Rows(props: {
         </Table>
       )}
       <p class="controls pages">
+        {route.params.has('row') ? <a href={linkTo('tables', { keyspace, table: table.name })}>All rows</a> : null}
         {cursor === '' ? null : <a href={pageLink('')}>First page</a>}
         {data?.next === undefined ? null : <a href={pageLink(data.next)}>Next page</a>}
       </p>

@@ -4,7 +4,7 @@
  */
 
 import type { HttpUser } from '@tessera/access';
-import { concatBytes, crc32, type KeySpan, laterStart, toHex } from '@tessera/base';
+import { concatBytes, crc32, type KeySpan, laterStart, startsWith, toHex } from '@tessera/base';
 import type { Client, Snapshot } from '@tessera/client';
 import { keyLayoutOf, sharedServicesOf } from '@tessera/client/extension';
 import type { Apps, EntryChange, EntryDetail, EntryPage, ListedEntry } from '@tessera/dashboard/api';
@@ -57,7 +57,7 @@ export function registerEntryPages(router: Router, pd: PdServiceHost, clients: C
     if (!pd.settings.current['dashboard.allow-writes']) {
       throw new HttpError(403, 'editing entries is disabled: set dashboard.allow-writes to true');
     }
-    await serve(changeEntry)(request);
+    await serve(request.query.has('stored') ? deleteMalformed : changeEntry)(request);
     return 'changed';
   });
 }
@@ -104,7 +104,7 @@ async function listEntries(client: Client, request: RouteRequest): Promise<Entry
     if (!isLive(value, nowMs)) continue;
     const tuple = decodeKey(key, offset);
     entries.push({
-      key: tuple && formatLiteral(tuple),
+      key: tuple?.length ? formatLiteral(tuple) : undefined,
       storedKey: toHex(key),
       value: shownRecord(client, key, value, false),
       valueBytes: value.length,
@@ -164,6 +164,17 @@ async function changeEntry(client: Client, request: RouteRequest): Promise<void>
     if (record === undefined) deleteRecord(txn, layout, key, old);
     else putRecord(txn, layout, key, record, isLive(old, nowMs) ? expiryOf(old) : undefined, old);
   });
+}
+
+/** Deletes an entry by its stored key, which must not be a tuple. No call of the application can name such a key. */
+async function deleteMalformed(client: Client, request: RouteRequest): Promise<void> {
+  const { layout } = keyParam(request, 'prefix');
+  const [key = new Uint8Array(), prefix] = [hexParam(request, 'stored'), layout.data.key([])];
+  const { value } = (request.json() ?? {}) as EntryChange;
+  if (value !== undefined || !startsWith(key, prefix) || decodeKey(key, prefix.length)?.length) {
+    throw new HttpError(400, 'the parameter stored only deletes an entry of the app whose key is unreadable; use key');
+  }
+  await client.transaction(async (txn) => deleteRecord(txn, layout, key, await txn.get(key)));
 }
 
 function versionOf(record: Uint8Array | undefined, nowMs: number): string {

@@ -1,8 +1,16 @@
 /** The console's table API: the stored definitions, and the rows of a table, found and sorted by a key. It writes no rows. */
-import { type AnyTable, type Columns, op, type Query, type TableInfo } from '@tessera/client';
+import { type AnyTable, type Columns, type Filter, op, type Query, type TableInfo } from '@tessera/client';
 import type { SstSummary, TableRows } from '@tessera/dashboard/api';
 import { formatLiteral, parseLiteral } from '@tessera/dashboard/literal';
-import { API, HttpError, keyspaceParam, numberParam, type RouteRequest, type Router } from '@tessera/pd/service-host';
+import {
+  API,
+  HttpError,
+  hexParam,
+  keyspaceParam,
+  numberParam,
+  type RouteRequest,
+  type Router,
+} from '@tessera/pd/service-host';
 import type { ConsoleClients } from './clients.ts';
 import { parsed, shown } from './shown.ts';
 import { tidbNames } from './tidb-names.ts';
@@ -25,10 +33,20 @@ export function registerTablePages(router: Router, clients: ConsoleClients): voi
       const table = await client.table(name);
       const info = await table.describe();
       const columns = Object.keys(info.definition.columns);
-      const { rows, cursor } = await queryOf(table, info, request.query).page({ ...page, timeoutMs: ROWS_TIMEOUT_MS });
       const primaryKey = [info.definition.primaryKey].flat();
-      // A row that was requested by its primary key is returned whole.
-      const isWhole = !request.query.get('index') && primaryKey.every((column) => request.query.get(`where.${column}`));
+      const storedKey = hexParam(request, 'row');
+      let query = queryOf(table, info, request.query);
+      if (storedKey !== undefined) {
+        const { primaryKeyAt } = await import('@tessera/tables/stored-row');
+        const key = await primaryKeyAt(await client.snapshot(), name, storedKey);
+        if (key === undefined) return { table: name, columns, rows: [], keys: [] };
+        query = query.filter(key as Filter<Columns>);
+      }
+      const { rows, cursor } = await query.page({ ...page, timeoutMs: ROWS_TIMEOUT_MS });
+      // A row that was requested by its stored key or its primary key is returned whole.
+      const isWhole =
+        storedKey !== undefined ||
+        (!request.query.get('index') && primaryKey.every((column) => request.query.get(`where.${column}`)));
       return {
         table: name,
         columns,
