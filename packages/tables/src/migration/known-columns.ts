@@ -5,19 +5,30 @@ import { InvalidArgumentError } from '@tessera/client-core/errors';
 /** Properties that the language and common libraries look for in any object. */
 const PROBED = /^(then|toJSON|length|inspect|asymmetricMatch|nodeType|(__|_is[A-Z]|[$@]).*)$/;
 
+/** For each watched row, the first column that was read although the row lacks it. */
+const UNKNOWN = new WeakMap<object, string>();
+
+/**
+ * Only the prototype of a row is a proxy, because `structuredClone` rejects one. Like `Object.prototype` it has no
+ * prototype itself, so the row remains plain. All rows share it, so that they keep one hidden class.
+ */
+const WATCHER: object = new Proxy(Object.prototype, {
+  get(target, name, receiver: object) {
+    if (typeof name === 'string' && !(name in target) && !PROBED.test(name)) {
+      for (let row = receiver; row !== null; row = Object.getPrototypeOf(row)) UNKNOWN.getOrInsert(row, name);
+    }
+    return Reflect.get(target, name, receiver);
+  },
+});
+
 /**
  * Returns a function that throws if a column that `row` lacks has been read meanwhile. The read itself does not throw, because
- * the callback could catch that. Only the row's prototype is a proxy, because `structuredClone` rejects one. Like
- * `Object.prototype` it has no prototype itself, so the row remains plain.
+ * the callback could catch that.
  */
 export function watchColumns(table: string, row: object): () => void {
-  let unknown: string | undefined;
-  const get = (target: object, name: string | symbol): unknown => {
-    if (typeof name === 'string' && !(name in target) && !PROBED.test(name)) unknown ??= name;
-    return Reflect.get(target, name, row);
-  };
-  Object.setPrototypeOf(row, new Proxy(Object.prototype, { get }));
+  Object.setPrototypeOf(row, WATCHER);
   return () => {
+    const unknown = UNKNOWN.get(row);
     if (unknown === undefined) return;
     const hint = nameHint(unknown, Object.keys(row), 'columns');
     throw new InvalidArgumentError(`table ${table} has no column "${unknown}", which the callback has read; ${hint}`);
