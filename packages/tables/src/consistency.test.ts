@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { TxnTooLargeError } from '@tessera/client-core/txn-errors';
+import { TxnTooLargeError, WriteConflictError } from '@tessera/client-core/txn-errors';
 import { sleep } from '@tessera/env';
 import { coreOf } from '../../../tests/support/client/internals.ts';
 import type { Client } from '../../../tests/support/client/test-cluster.ts';
@@ -141,7 +141,7 @@ test('index build: a build that ends during a second one does not publish the se
   await run(first.within(blocker).patch(29, {}));
   await pass(5000);
   const second = await run(client.table(INDEXED));
-  await pass(6500);
+  await pass(4500);
   await run(blocker.rollback());
   await run(first.indexBuild?.done);
   assert.deepEqual((await run(first.check())).incompleteIndexes, ['byB']);
@@ -154,7 +154,7 @@ test('index build: deleting a duplicate during a unique build keeps the entry of
   const { client, run, pass } = await setUp(context);
   await (await client.table(PLAIN)).insert([...rowsUpTo(30), { id: 30, b: 0 }]);
   const table = await client.table(INDEXED);
-  await pass(8000);
+  await pass(7000);
   const txn = await run(client.begin({ pessimistic: true }));
   await run(table.within(txn).patch(29, {}));
   while (table.indexBuild?.rows === 0) await pass(500);
@@ -164,6 +164,52 @@ test('index build: deleting a duplicate during a unique build keeps the entry of
   assert.equal((await run(table.filter({ b: 0 }).first()))?.id, 0);
   await assert.rejects(run(table.insert({ id: 31, b: 0 })), DuplicateRowError);
 });
+
+for (const kind of ['indexes', 'uniqueIndexes'] as const) {
+  const definition = { ...PLAIN, [kind]: { byB: ['b'] } } as typeof PLAIN;
+
+  test(`index build: a row that changes between the read and the commit of its batch has one entry (${kind})`, async (context) => {
+    const cluster = await TestCluster.start();
+    context.after(() => cluster.stop());
+    const client = await cluster.client();
+    await (await client.table(PLAIN)).insert(rowsUpTo(30));
+    const table = await client.table(definition);
+    await cluster.until(sleep(cluster.env.clock, 7000));
+    const writer = await client.begin();
+    await cluster.until(Promise.all([table.within(writer).patch(1, { b: 100 }), table.within(writer).delete(2)]));
+    const isDelayed = Promise.withResolvers<void>();
+    cluster.inject = ({ kind: sent, request }) => {
+      if (sent !== 'prewrite' || (request as { startVersion: bigint }).startVersion === writer.startTs)
+        return undefined;
+      isDelayed.resolve();
+      return writer.state === 'committed' ? undefined : { message: 'stale command', staleCommand: {} };
+    };
+    await cluster.until(isDelayed.promise.then(() => writer.commit()));
+    await cluster.until(table.indexBuild?.done ?? assert.fail());
+    assert.deepEqual((await cluster.until(table.check())).problems, []);
+    assert.equal(await cluster.until(table.filter({ b: op.gte(0) }).count()), 29);
+  });
+
+  test(`index build: a deletion cannot commit after a batch that it has not seen (${kind})`, async (context) => {
+    const { client, run, pass } = await setUp(context);
+    await (await client.table(PLAIN)).insert([...rowsUpTo(30), { id: 30, b: 1 }]);
+    const table = await client.table(definition);
+    await pass(7000);
+    // This lock keeps the build from finishing, which would abort every writer.
+    const blocker = await run(client.begin({ pessimistic: true }));
+    await run(table.within(blocker).patch(29, {}));
+    // In the snapshot of the writer, a duplicate owns the unique entry. The batch no longer finds that duplicate.
+    await run(table.patch(30, {}));
+    const writer = await run(client.begin({ isolation: 'snapshot' }));
+    await run(table.within(writer).delete(1));
+    await run(table.delete(30));
+    while (table.indexBuild?.rows === 0) await pass(500);
+    await assert.rejects(run(writer.commit()), WriteConflictError);
+    await run(blocker.rollback());
+    await run(table.indexBuild?.done);
+    assert.deepEqual((await run(table.check())).problems, []);
+  });
+}
 
 test('index build: a failed unique index blocks neither other indexes nor the previous definition', async (context) => {
   const { client, run } = await setUp(context);

@@ -1,10 +1,10 @@
 /**
- * Compares batches of rows with their index entries, and corrects the entries. Index builds and `table.check()` are
- * both made of these steps. A step that corrects entries runs in a pessimistic transaction and locks everything that
- * it reads, so it is safe while other clients write, and busy writers cannot starve it.
+ * Compares batches of rows with their index entries, and corrects the entries. `table.check()` is made of these steps,
+ * and so is a batch of an index build that has lost to a writer. A step that corrects entries runs in a pessimistic
+ * transaction and locks everything that it reads, so it is safe while other clients write, and busy writers cannot starve it.
  */
 import { equalBytes, latin1, successor } from '@tessera/base';
-import type { KvPair, Snapshot, StoreRange } from '@tessera/client-core';
+import type { KvPair, Snapshot, StoreRange, Transaction } from '@tessera/client-core';
 import { LEASE, readExisting } from '../catalog/catalog.ts';
 import { LOCKING, type TableClient } from '../catalog/table-client.ts';
 import type { Index, IndexEntry } from '../definition/index-entry.ts';
@@ -12,8 +12,8 @@ import type { Layout, Values } from '../definition/layout.ts';
 import { TableChangedError } from '../definition/table-errors.ts';
 
 /** Batches start small, so that a small table is never locked as a whole, and double up to the maximum. */
-const FIRST_BATCH_KEYS = 4;
-const BATCH_KEYS_MAX = 256;
+export const FIRST_BATCH_KEYS = 4;
+export const BATCH_KEYS_MAX = 256;
 const BATCH_BYTES = 4 * 1024 * 1024; // DRAWN: 500
 /** A batch loses to the writers of its rows only through a deadlock or a lost lock. */
 const ATTEMPTS = 20;
@@ -41,20 +41,31 @@ export interface Batch {
   readonly pairs: readonly KvPair[];
 }
 
+/** Reads up to `limit` pairs from the start of a range, or fewer if they are large. `rest` is the range that remains. */
+export async function readBatch(
+  snapshot: Snapshot,
+  { start, end }: StoreRange,
+  limit: number,
+): Promise<{ pairs: KvPair[]; rest: StoreRange | undefined }> {
+  const pairs: KvPair[] = [];
+  let sizeBytes = 0;
+  for await (const pair of snapshot.scan({ start, end, limit })) {
+    pairs.push(pair);
+    sizeBytes += pair.value.length;
+    if (sizeBytes > BATCH_BYTES) break;
+  }
+  const isLast = pairs.length < limit && sizeBytes <= BATCH_BYTES;
+  return { pairs, rest: isLast ? undefined : { start: successor((pairs.at(-1) as KvPair).key), end } };
+}
+
 /** Scans a range with a new snapshot for each batch, so that a long scan cannot fall behind the GC safe point. */
-export async function* batchesOf(client: TableClient, { start, end }: StoreRange): AsyncGenerator<Batch> {
-  for (let limit = FIRST_BATCH_KEYS; ; limit = Math.min(2 * limit, BATCH_KEYS_MAX)) {
+export async function* batchesOf(client: TableClient, whole: StoreRange): AsyncGenerator<Batch> {
+  let range: StoreRange | undefined = whole;
+  for (let limit = FIRST_BATCH_KEYS; range !== undefined; limit = Math.min(2 * limit, BATCH_KEYS_MAX)) {
     const snapshot = await client.snapshot();
-    const pairs: KvPair[] = [];
-    let sizeBytes = 0;
-    for await (const pair of snapshot.scan({ start, end, limit })) {
-      pairs.push(pair);
-      sizeBytes += pair.value.length;
-      if (sizeBytes > BATCH_BYTES) break;
-    }
+    const { pairs, rest } = await readBatch(snapshot, range, limit);
     if (pairs.length > 0) yield { snapshot, pairs };
-    if (pairs.length < limit && sizeBytes <= BATCH_BYTES) return;
-    start = successor((pairs.at(-1) as KvPair).key);
+    range = rest;
   }
 }
 
@@ -125,19 +136,26 @@ export function correct(
       const findings = await audit((keys) => txn.batchGetForUpdate(keys));
       const corrections = findings.filter(({ kind }) => kind !== 'duplicate');
       await txn.batchWrite(corrections.map(({ key, value }) => [key, value]));
-      // Entries must not be added to a table or an index that is being dropped, because nothing would delete them.
-      txn.limitCommit(layout, async () => {
-        const snapshot = await client.snapshot();
-        const { indexes } = await readExisting(snapshot, layout.name, layout.id);
-        const isKept = ({ index }: IndexMismatch): boolean =>
-          indexes.some((one) => one.id === index.id && !one.isDropped);
-        if (corrections.every(isKept)) return snapshot.ts + LEASE;
-        throw new TableChangedError(layout.name, ['one of its indexes was dropped']);
-      });
+      requireIndexes(
+        txn,
+        client,
+        layout,
+        corrections.map(({ index }) => index),
+      );
       return findings;
     },
     { ...LOCKING, maxAttempts: ATTEMPTS },
   );
+}
+
+/** Fails the commit if the table or one of the indexes is being dropped, because nothing would delete its entries. */
+export function requireIndexes(txn: Transaction, client: TableClient, layout: Layout, written: readonly Index[]): void {
+  txn.limitCommit(layout, async () => {
+    const snapshot = await client.snapshot();
+    const { indexes } = await readExisting(snapshot, layout.name, layout.id);
+    if (written.every(({ id }) => indexes.some((one) => one.id === id && !one.isDropped))) return snapshot.ts + LEASE;
+    throw new TableChangedError(layout.name, ['one of its indexes was dropped']);
+  });
 }
 
 async function readRows(read: Reader, layout: Layout, keys: readonly Uint8Array[]): Promise<(Values | undefined)[]> {

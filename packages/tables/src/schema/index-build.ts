@@ -11,10 +11,12 @@
  */
 
 import { describeError, fromLatin1, fromUtf8, latin1, startsWith } from '@tessera/base';
+import type { KvPair, StoreRange, Transaction } from '@tessera/client-core';
 import { ClosedError } from '@tessera/client-core/errors';
+import { KeyLockedError, TransactionError } from '@tessera/client-core/txn-errors';
 import { warnProgram } from '@tessera/env/node';
 import { changeIndexStates, readExisting } from '../catalog/catalog.ts';
-import type { TableClient } from '../catalog/table-client.ts';
+import { SNAPSHOT, type TableClient } from '../catalog/table-client.ts';
 import type { TableContext } from '../catalog/table-context.ts';
 import type { Index } from '../definition/index-entry.ts';
 import { Layout, type Values } from '../definition/layout.ts';
@@ -22,10 +24,21 @@ import { findNamed, type StoredIndex, type StoredTable } from '../definition/sto
 import { DuplicateRowError } from '../definition/table-errors.ts';
 import { metadataKey, rangeOfPrefix } from '../definition/table-keys.ts';
 import { deleteIfExpired, duplicate } from '../write/row-writer.ts';
-import { auditRows, batchesOf, correct, type IndexMismatch } from './index-audit.ts';
+import {
+  auditRows,
+  BATCH_KEYS_MAX,
+  correct,
+  FIRST_BATCH_KEYS,
+  type IndexMismatch,
+  readBatch,
+  requireIndexes,
+} from './index-audit.ts';
+import { fillEntries } from './index-fill.ts';
 
-/** A checkpoint costs one small transaction, and an interrupted build repeats at most this many rows. */
+/** A checkpoint costs one small transaction, and an interrupted build repeats about this many rows. */
 const CHECKPOINT_ROWS = 1000;
+/** Larger batches are hardly faster. They lose to more writers, and an embedded database commits each without yielding. */
+const BATCH_ROWS = 512; // DRAWN: 4, 8
 
 /** The progress of an online index build. */
 export interface IndexBuild {
@@ -184,15 +197,22 @@ async function backfill(
   // The table's own user may have written the checkpoint, which must not lead the scan into another table.
   const from = checkpoint !== undefined && startsWith(checkpoint, start) ? checkpoint : start;
   let sinceCheckpoint = 0;
-  for await (const { snapshot, pairs } of batchesOf(client, { start: from, end })) {
+  let range = { start: from, end } as StoreRange | undefined;
+  for (let limit = FIRST_BATCH_KEYS; range !== undefined; limit = Math.min(2 * limit, BATCH_ROWS)) {
+    await using txn = await client.begin(SNAPSHOT);
+    const { snapshot } = txn.readView(range);
     // Another builder may have finished first.
-    const { indexes: current } = await readExisting(snapshot, table.name, table.id);
+    const [{ indexes: current }, { pairs, rest }] = await Promise.all([
+      readExisting(snapshot, table.name, table.id),
+      readBatch(snapshot, range, limit),
+    ]);
     const indexes = layout.indexes.filter(
       (index) => !failures.has(index.id) && current.some((one) => one.id === index.id && needsBuild(one)),
     );
-    if (indexes.length === 0) return;
+    if (indexes.length === 0 || pairs.length === 0) return;
+    range = rest;
     const keys = pairs.map(({ key }) => key);
-    for (const { index, rows } of await fillBatch(context, layout, indexes, keys)) {
+    for (const { index, rows } of await fillBatch(context, txn, layout, indexes, pairs)) {
       if (failures.has(index.id)) continue;
       const failure = duplicate(layout, index.columns, rows[0] as Values);
       failures.set(index.id, failure);
@@ -213,8 +233,34 @@ async function backfill(
   }
 }
 
-/** Adds the entries of one batch, and returns its duplicates. A duplicate that has expired is deleted instead. */
+/** Adds the entries of rows that `txn` has read, and returns the duplicates. It takes locks only if `txn` cannot commit. */
 async function fillBatch(
+  context: TableContext,
+  txn: Transaction,
+  layout: Layout,
+  indexes: readonly Index[],
+  rows: readonly KvPair[],
+): Promise<IndexMismatch[]> {
+  try {
+    if (await fillEntries(txn, layout, indexes, rows)) {
+      requireIndexes(txn, context.client, layout, indexes);
+      await txn.commit();
+      return [];
+    }
+  } catch (error) {
+    if (!(error instanceof TransactionError || error instanceof KeyLockedError)) throw error;
+  }
+  await txn.rollback();
+  const duplicates: IndexMismatch[] = [];
+  for (let at = 0; at < rows.length; at += BATCH_KEYS_MAX) {
+    const keys = rows.slice(at, at + BATCH_KEYS_MAX).map(({ key }) => key);
+    duplicates.push(...(await fillLocked(context, layout, indexes, keys)));
+  }
+  return duplicates;
+}
+
+/** Adds the entries of the newest versions of rows, and returns the duplicates. One that has expired is deleted instead. */
+async function fillLocked(
   context: TableContext,
   layout: Layout,
   indexes: readonly Index[],
