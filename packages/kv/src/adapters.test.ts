@@ -42,6 +42,20 @@ test('keyv: version 6 accepts the adapter and passes its TTL on', async () => {
   assert.equal(await keyv.get('a'), undefined);
 });
 
+test('keyv: deleteMany returns what it returns with a Map, in both versions', async () => {
+  for (const keys of [['a', 'missing', 'b'], ['a', 'b'], ['a', 'a'], []]) {
+    for (const Keyv of [Keyv5, Keyv6] as unknown as (typeof Keyv6)[]) {
+      const results = [];
+      for (const store of [new Map(), new KeyvTessera(db)]) {
+        const keyv = new Keyv({ store, namespace: 'many' });
+        for (const key of ['a', 'b']) await keyv.set(key, 1);
+        results.push([await keyv.deleteMany(keys), await keyv.has('a')]);
+      }
+      assert.deepEqual(results[1], results[0]);
+    }
+  }
+});
+
 test('abstract-level: the adapter passes the abstract test suite', async (t) => {
   const harness = tape.createHarness();
   const results = harness.createStream({ objectMode: true });

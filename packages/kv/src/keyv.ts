@@ -20,15 +20,23 @@ async function store(entries: Collection, { key, value, ttl }: KeyvItem): Promis
 
 /** A Keyv store: `new Keyv({ store: new KeyvTessera(db) })`. Disconnecting it does not close the database. */
 export class KeyvTessera extends EventEmitter {
-  /** Keyv 5 provides `iterator()` only for the dialects that it knows. The name has no other effect. */
-  readonly opts = { dialect: 'etcd', url: '' };
-  /** Keyv sets this property. */
+  /** Keyv sets this property, so each instance of Keyv needs an adapter of its own. */
   namespace: string | undefined;
   readonly #db: Database;
+  #isKeyv5 = false;
 
   constructor(db: Database) {
     super();
     this.#db = db;
+  }
+
+  /**
+   * Keyv 5 provides `iterator()` only for the dialects that it knows. Later versions do not read this property, so it also
+   * reveals the version.
+   */
+  get opts(): { dialect: string; url: string } {
+    this.#isKeyv5 = true;
+    return { dialect: 'etcd', url: '' };
   }
 
   #entries<T>(namespace = this.namespace): Collection<T> {
@@ -72,13 +80,14 @@ export class KeyvTessera extends EventEmitter {
     return await this.#entries().delete(key);
   }
 
-  /** Deletes the keys atomically. Returns whether all of them existed. */
-  deleteMany(keys: string[]): Promise<boolean> {
+  /** Deletes the keys atomically. Returns whether each of them existed, or for Keyv 5, whether all of them did. */
+  async deleteMany(keys: string[]): Promise<never> {
     const entries = this.#entries();
     const fullKeys = keys.map((key) => this.#keyOf(key));
-    return writeBatch(this.#db, fullKeys, async (tx) =>
-      (await Promise.all(keys.map((key) => entries.within(tx).delete(key)))).every(Boolean),
+    const existed = await writeBatch(this.#db, fullKeys, (tx) =>
+      Promise.all(keys.map((key) => entries.within(tx).delete(key))),
     );
+    return (this.#isKeyv5 ? existed.every(Boolean) : existed) as never;
   }
 
   /** Deletes the entries of the namespace, in several transactions. */
