@@ -3,7 +3,7 @@
  * end each job has exactly one receipt, unless it was removed.
  */
 import type { Prng } from '@tessera/base';
-import { type Job, PermanentJobError, type Queue } from '@tessera/kv';
+import { type Job, PermanentJobError, type Queue, RetryJobError } from '@tessera/kv';
 import type { AppProcess } from './app-process.ts';
 import { keysOf } from './ordered-calls.ts';
 import { expect, expectEqual, LAYOUT, type Part, type SplitKey } from './part.ts';
@@ -47,7 +47,14 @@ export class Queues implements Part {
       () => checkDeliveryOrder(app, prng),
       repeat,
       repeat,
+      () => this.#limit(app, prng),
     ])();
+  }
+
+  /** The limits of the main queue only delay its jobs, so its consumers park jobs while they crash and stall. */
+  #limit(app: AppProcess, prng: Prng): Promise<void> {
+    const limit = () => (prng.chance(0.6) ? { max: prng.int(1, 4), perMs: prng.pick([100, 700]) } : undefined);
+    return queueOf(app).setRateLimits({ queue: limit(), group: limit() });
   }
 
   #modelOf(value: number): JobModel {
@@ -64,6 +71,8 @@ export class Queues implements Part {
     const options = {
       delayMs,
       priority: prng.pick([0, 0, 1, 5]),
+      group: ['a', 'a', 'b'][prng.int(0, 4)],
+      keepCompletedMs: prng.pick([0, 0, 500]),
       dedupeKey: prng.chance(0.3) ? `${value}` : undefined,
     };
     const { kind } = await app.attempt(() => queueOf(app).enqueue(value, options));
@@ -106,6 +115,7 @@ export class Queues implements Part {
       () => job.release(),
       () => job.renew(),
       () => job.fail(new Error('failed', { cause: 'a reason' })),
+      () => job.fail(new RetryJobError('later', { delayMs: 200, usesAttempt: prng.chance(0.5) })),
       () => job.fail(new PermanentJobError('failed')),
     ])();
   }

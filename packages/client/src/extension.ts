@@ -195,6 +195,15 @@ export function firstKeyIn(snapshot: Snapshot, range: KeySpan): Promise<Uint8Arr
   return snapshot.firstKeyIn(range);
 }
 
+/** Returns the number of keys in a range, and their size with their values. The stores compute both. */
+export async function measureRange(
+  client: Client,
+  source: Snapshot | Transaction,
+  range: KeySpan,
+): Promise<{ keys: number; bytes: number }> {
+  return await (await import('@tessera/client-core/range-size')).measureRange(txnOf(client), source, range);
+}
+
 export type { PrefetchHint, ReadKeys, StepQueue };
 
 /** Returns a queue that runs the overlapping calls of a transaction in order. */

@@ -6,5 +6,6 @@ export * from './queue-reader.ts';
 export * from './queue-records.ts';
 export * from './record-writes.ts';
 export * from './recurrence.ts';
+export { setRateLimits } from './throttle.ts';
 export * from './unreadable-entry.ts';
 export * from './value-codec.ts';

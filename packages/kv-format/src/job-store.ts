@@ -1,7 +1,7 @@
 /**
  * The state transitions of the jobs of one queue. Each method is a step of a transaction.
  *
- *   enqueue -> waiting --claim--> leased --remove--> (gone)
+ *   enqueue -> waiting --claim--> leased --complete--> (gone), or completed until it expires
  *                 ^                 |
  *                 +-- fail, or the lease expires --+--> dead, after maxAttempts or a permanent failure
  *                 +------------------ revive -----------+
@@ -13,47 +13,51 @@
  *    key to the end of the lease, so the job of a crashed consumer becomes due without any recovery.
  * 3. A job with a priority also has a key in the ranking. Older consumers do not maintain that key, so it is a hint that
  *    is checked against the state record.
- * 4. A job keeps its ID, deduplication key, priority and repeating job in every state. Of the jobs that are not dead, at
- *    most one has a given deduplication key.
+ * 4. A job keeps its ID and its `JobIdentity` in every state. At most one job holds a given deduplication key.
  * 5. A repeating job has one pending occurrence, which is an ordinary job. The transaction that ends it enqueues the next
  *    one, so there is no scheduler, and occurrences do not pile up.
  * 6. At most one occurrence of a repeating job is leased. There can be several, because a dead one can be revived, and a
  *    running one outlives the deletion of its repeating job.
+ * 7. A job that a rate limit has parked (`throttle.ts`) has its key in the schedule at `PARKED_MS`, and one in its group's line
+ *    instead of the ranking. That key is a hint too.
+ * 8. A rerun is a delayed job that waits for its deduplication key. The transaction that ends the holder hands the key over.
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { assert, compareBytes, successor } from '@tessera/base';
+import { assert, compareBytes, equalBytes, must, successor } from '@tessera/base';
 import type { Transaction } from '@tessera/client';
 import { contendFor, type ReadKeys } from '@tessera/client/extension';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 import { physicalMsOf } from '@tessera/codec';
 import { backoffMs } from '@tessera/env';
-import type {
-  DeadRecord,
-  JobFailure,
-  JobIdentity,
-  JobRecord,
-  QueueRecords,
-  Reader,
-  RepeatRecord,
+import {
+  type Candidate,
+  type CompletedRecord,
+  type DeadRecord,
+  type JobFailure,
+  type JobIdentity,
+  type JobRecord,
+  type JobSettings,
+  type JobTransaction,
+  LEASED_VALUE,
+  NO_VALUE,
+  PARKED_MS,
+  type QueueRecords,
+  type Reader,
+  type RepeatRecord,
 } from './queue-records.ts';
+import { putRecord } from './record-writes.ts';
 import { type Instant, nextOccurrence, type Recurrence } from './recurrence.ts';
+import { Throttle } from './throttle.ts';
 import { UnreadableEntryError } from './unreadable-entry.ts';
 import { decodeValue, encodeValue } from './value-codec.ts';
-
-/** The transaction in which a transition runs. */
-export interface JobTransaction extends Reader {
-  readonly source: Transaction;
-  /** The database's calendar time at `nowMs`. */
-  readonly calendarMs: number;
-  /** Called for each job that can be claimed as soon as the transaction commits. */
-  onJobDue?(queue: string, dueMs: number): void;
-}
 
 export interface Claimed {
   readonly id: string;
   readonly value: unknown;
+  /** The stored form of the value, which a handler cannot change. */
+  readonly body: Uint8Array;
   readonly state: JobRecord;
   /** The time at which the job was due before the claim. */
   readonly wasDueMs: number;
@@ -63,24 +67,30 @@ export interface Claims {
   readonly claimed: readonly Claimed[];
   /** The due time at which the next claim can continue without missing a job that this one has seen. */
   readonly resumeMs: number;
+  /** The time until a rate limit allows another job. It is 0 if the claim has left work to the next one. */
+  readonly waitMs: number;
 }
 
-/** A key of the schedule or the ranking. */
-interface Candidate {
-  readonly key: Uint8Array;
-  readonly id: string;
-  readonly dueMs: number;
-  /** It is 0 for a key of the schedule. */
-  readonly priority: number;
+/** A candidate with the records of its job. */
+interface Found {
+  readonly candidate: Candidate;
+  readonly state: JobRecord | undefined;
+  readonly body: Uint8Array | undefined;
 }
 
-export interface QueuePolicy {
+/** The lease of a consumer, and its settings for the jobs that have none of their own. */
+export interface QueuePolicy extends Required<JobSettings> {
   readonly leaseMs: number;
-  readonly maxAttempts: number;
-  readonly backoffMs: number;
 }
 
-const NO_VALUE = Uint8Array.of(0);
+/** How a failed job continues. By default, it uses an attempt and waits for its backoff. */
+export interface Retry {
+  readonly isPermanent?: boolean;
+  readonly delayMs?: number | undefined;
+  readonly usesAttempt?: boolean;
+}
+
+export const JOB_ID_LENGTH = 22;
 const BACKOFF_MS_MAX = 3_600_000;
 const ERROR_LENGTH_MAX = 2000;
 const STACK_LENGTH_MAX = 8000;
@@ -89,6 +99,11 @@ const PAGE_KEYS_MAX = 256; // DRAWN: 4
 const SKIPPED_PAGES_MAX = 4; // DRAWN: 1
 /** Up to this many scans that find only delayed jobs, the ranking is cheaper than the records of the due jobs. */
 const EMPTY_PAGES_MAX = 3; // DRAWN: 1
+
+/** A claim commits after it has parked this many jobs, which keeps its transaction small. */
+const PARKED_MAX = 1024; // DRAWN: 1, 3
+/** A rerun checks this often whether its key is free, because an older consumer ends the holder without handing it over. */
+const RERUN_CHECK_MS = 60_000; // DRAWN: 1
 
 /** The number of jobs that each transaction has created. */
 const SEQUENCES = new WeakMap<Transaction, number>();
@@ -99,10 +114,10 @@ export class JobStore {
   readonly policy: QueuePolicy;
 
   constructor(records: QueueRecords, policy: { readonly [K in keyof QueuePolicy]?: number | undefined } = {}) {
-    const { leaseMs = 30_000, maxAttempts = 10, backoffMs: baseMs = 1000 } = policy;
+    const { leaseMs = 30_000, maxAttempts = 10, backoffMs: baseMs = 1000, keepCompletedMs = 0 } = policy;
     this.name = records.name;
     this.records = records;
-    this.policy = { leaseMs: Math.ceil(leaseMs), maxAttempts, backoffMs: Math.ceil(baseMs) };
+    this.policy = { leaseMs: Math.ceil(leaseMs), maxAttempts, backoffMs: Math.ceil(baseMs), keepCompletedMs };
   }
 
   /** What the claims of this queue contend for, although each writes other keys. */
@@ -110,18 +125,52 @@ export class JobStore {
     return this.records.key('due');
   }
 
-  /** Returns the ID of the new job, or of the pending job that holds its deduplication key. */
-  async enqueue(txn: JobTransaction, body: Uint8Array, delayMs: number, identity: JobIdentity = {}): Promise<string> {
-    const holder = await this.#holderOfDedupeKey(txn, identity);
-    if (holder !== undefined) return holder;
-    const id = await this.#create(txn, body, txn.nowMs + delayMs, identity);
-    await this.#holdDedupeKey(txn, id, identity);
+  /**
+   * Returns the ID of the new job, or of the pending job that holds its deduplication key. With `reruns`, it is the ID of a job that
+   * has this body and has not started yet.
+   */
+  async enqueue(
+    txn: JobTransaction,
+    body: Uint8Array,
+    delayMs: number,
+    identity: JobIdentity = {},
+    reruns = false,
+  ): Promise<string> {
+    const holder = identity.dedupeKey === undefined ? undefined : await this.#holderOfDedupeKey(txn, identity);
+    if (holder !== undefined) return reruns ? await this.#rerun(txn, holder, body, delayMs, identity) : holder;
+    const id = this.#create(txn, body, txn.nowMs + delayMs, identity);
+    this.#holdDedupeKey(txn, id, identity);
     return id;
+  }
+
+  /** It writes the state records even if they do not change, so that it conflicts with a claim that reads the old body. */
+  async #rerun(
+    txn: JobTransaction,
+    holderId: string,
+    body: Uint8Array,
+    delayMs: number,
+    identity: JobIdentity,
+  ): Promise<string> {
+    const { records } = this;
+    const holder = must(await records.get(txn, 'job', holderId), 'the holder of a key has a state record');
+    const rerun = holder.rerunId === undefined ? undefined : await records.get(txn, 'job', holder.rerunId);
+    const [id, state] = rerun === undefined ? [holderId, holder] : [holder.rerunId as string, rerun];
+    if (!wasDelivered(state)) {
+      txn.source.putAllOwned([
+        [records.key('body', id), body],
+        [records.key('job', id), encodeValue(state)],
+      ]);
+      return id;
+    }
+    const dueMs = txn.nowMs + Math.max(delayMs, RERUN_CHECK_MS);
+    const rerunId = this.#create(txn, body, dueMs, identity, { rerunMs: txn.nowMs + delayMs });
+    txn.source.putOwned(records.key('job', holderId), encodeValue({ ...holder, rerunId }), false);
+    return rerunId;
   }
 
   /**
    * Leases up to `limit` due jobs: first those with a priority, and then those that became due at or after `fromMs`. It
-   * returns none only if the queue is paused, or no job that became due at or after `fromMs` can run.
+   * returns none only if the queue is paused, `waitMs` is 0, or no job that became due at or after `fromMs` can run.
    *
    * While another consumer holds the advisory lock and takes the oldest jobs, this one begins further back among those of the same
    * priority.
@@ -134,13 +183,35 @@ export class JobStore {
     let slot = spreader?.draw(Math.floor((SKIPPED_PAGES_MAX * PAGE_KEYS_MAX) / pageSize)) ?? 0;
     const firstSize = (slot + 1) * pageSize;
     const [ranked, scheduled] = [this.#ranked(txn, firstSize), this.#scheduled(txn, firstSize, fromMs)];
-    const [isPaused, ...firstPages] = await Promise.all([records.isPaused(txn), ranked.next(), scheduled.next()]);
+    const [{ isPaused, limits }, ...firstPages] = await Promise.all([
+      records.switches(txn),
+      ranked.next(),
+      scheduled.next(),
+    ]);
     const claimed: Claimed[] = [];
     // The schedule has every job (invariant 2), so an idle queue is not searched for jobs with a priority. Due keys at
     // the head of the ranking are still examined, which deletes those that older consumers have left.
-    if (isPaused || firstPages.every(({ value = [] }) => value.length === 0)) return { claimed, resumeMs: fromMs };
-    let resumeMs = fromMs;
-    let hasSkipped = false;
+    if (isPaused || (limits === undefined && firstPages.every(({ value = [] }) => value.length === 0)))
+      return { claimed, resumeMs: fromMs, waitMs: Infinity };
+    const throttle = limits && (await Throttle.open(txn, records, limits, pageSize));
+    const wanted = Math.min(limit, throttle?.free ?? limit);
+    const heads = new Map((await this.#withRecords(txn, throttle?.heads ?? [])).map((one) => [one.candidate, one]));
+    let [resumeMs, hasSkipped, parked] = [fromMs, false, 0];
+    const end = (): Claims => {
+      const waitMs = throttle?.finish() ?? Infinity;
+      return { claimed, resumeMs, waitMs: parked === PARKED_MAX ? 0 : waitMs };
+    };
+    const claimHeads = (rival?: Candidate): void => {
+      while (claimed.length < wanted) {
+        const head = throttle?.nextHead(rival);
+        if (head === undefined) return;
+        const outcome = this.#claimParked(txn, heads.get(head) as Found);
+        if (outcome === undefined) continue;
+        throttle?.noteStart(outcome.state.group);
+        claimed.push(outcome);
+      }
+    };
+    if (wanted === 0) return end();
     for (const [i, pages] of [ranked, scheduled].entries()) {
       for (let page = firstPages[i]?.value; page !== undefined; page = (await pages.next()).value) {
         const [head] = page;
@@ -151,29 +222,42 @@ export class JobStore {
           slot = 0;
           if (head.priority === 0) [resumeMs, hasSkipped] = [head.dueMs, true];
         }
-        for await (const { candidate, state, body } of this.#withRecords(txn, page, pageSize)) {
-          const outcome = await this.#tryClaim(txn, candidate, state, body);
-          if (candidate.priority === 0 && !hasSkipped) resumeMs = candidate.dueMs;
-          if (outcome === 'blocked') hasSkipped ||= candidate.priority === 0;
-          else if (outcome !== 'gone' && claimed.push(outcome) === limit) return { claimed, resumeMs };
+        // The batches grow, because usually the first candidates can be claimed.
+        for (
+          let start = 0, size = pageSize;
+          start < page.length;
+          start += size, size = Math.min(8 * size, PAGE_KEYS_MAX)
+        ) {
+          const batch = await this.#withRecords(txn, page.slice(start, start + size));
+          if (throttle !== undefined) await throttle.load(batch.map(({ state }) => state?.group));
+          for (const found of batch) {
+            const { candidate } = found;
+            claimHeads(candidate);
+            if (claimed.length === wanted) return end();
+            const outcome = await this.#tryClaim(txn, found, throttle);
+            if (candidate.priority === 0 && !hasSkipped) resumeMs = candidate.dueMs;
+            if (outcome === 'blocked') hasSkipped ||= candidate.priority === 0;
+            else if (outcome === 'parked') parked++;
+            else if (outcome !== 'gone') claimed.push(outcome);
+            if (claimed.length === wanted || parked === PARKED_MAX) return end();
+          }
         }
       }
     }
-    return { claimed, resumeMs };
+    claimHeads();
+    return end();
   }
 
-  /** Reads the records of candidates in growing batches, because usually the first `size` of them can be claimed. */
-  async *#withRecords(
-    { source }: JobTransaction,
-    candidates: readonly Candidate[],
-    size: number,
-  ): AsyncGenerator<{ candidate: Candidate; state: Uint8Array | undefined; body: Uint8Array | undefined }> {
+  async #withRecords({ source }: JobTransaction, candidates: readonly Candidate[]): Promise<Found[]> {
+    if (candidates.length === 0) return [];
     const { records } = this;
-    for (let start = 0; start < candidates.length; start += size, size = Math.min(8 * size, PAGE_KEYS_MAX)) {
-      const batch = candidates.slice(start, start + size);
-      const found = await source.batchGet(batch.flatMap(({ id }) => [records.key('job', id), records.key('body', id)]));
-      for (const [i, candidate] of batch.entries()) yield { candidate, state: found[2 * i], body: found[2 * i + 1] };
-    }
+    const found = await source.batchGet(
+      candidates.flatMap(({ id }) => [records.key('job', id), records.key('body', id)]),
+    );
+    return candidates.map((candidate, i) => {
+      const record = found[2 * i];
+      return { candidate, state: record && decodeValue<JobRecord>(candidate.key, record), body: found[2 * i + 1] };
+    });
   }
 
   /** Yields the due keys of the schedule in pages. */
@@ -234,26 +318,52 @@ export class JobStore {
     return ranked.sort((a, b) => compareBytes(a.key, b.key));
   }
 
-  /** Leases one job, unless it is no longer at this key or must wait for another occurrence of its repeating job. */
+  /** Leases one job, unless it is no longer at this key, or must wait for another job or for a rate limit. */
   async #tryClaim(
     txn: JobTransaction,
-    { key, id, dueMs, priority }: Candidate,
-    stateRecord: Uint8Array | undefined,
-    body: Uint8Array | undefined,
-  ): Promise<Claimed | 'gone' | 'blocked'> {
-    const { records, policy } = this;
-    const old = stateRecord && decodeValue<JobRecord>(key, stateRecord);
+    { candidate: { key, id, dueMs, priority }, state, body }: Found,
+    throttle: Throttle | undefined,
+  ): Promise<Claimed | 'gone' | 'blocked' | 'parked'> {
+    // This claim may have buried the job for which a rerun was waiting.
+    let old = state?.rerunMs === undefined ? state : await this.records.get(txn, 'job', id);
     if (old?.dueMs !== dueMs || (priority > 0 && old.priority !== priority) || body === undefined) {
       await this.#dropStalePosition(txn, key, priority);
       return 'gone';
     }
-    if (old.token !== null && old.attempts >= policy.maxAttempts) {
+    if (old.token !== null && old.attempts >= this.#setting(old, 'maxAttempts')) {
       await this.#bury(txn, id, old, { error: 'the lease expired before the job was acknowledged' });
       return 'gone';
     }
-    if (old.repeat !== undefined && !(await this.#startOccurrence(txn, old.repeat, id))) return 'blocked';
-    const state = await this.#lease(txn, id, old);
-    return { id, value: decodeValue(records.key('body', id), body), state, wasDueMs: dueMs };
+    if (old.rerunMs !== undefined) {
+      if ((await this.#holderOfDedupeKey(txn, old)) !== undefined) {
+        this.#schedule(txn, id, old, { ...old, dueMs: txn.nowMs + RERUN_CHECK_MS, token: null });
+        return 'gone';
+      }
+      old = this.#promote(txn, id, old);
+    }
+    if (old.group !== undefined && throttle?.parks(old.group, old.priority ?? 0)) {
+      this.#schedule(txn, id, old, { ...old, dueMs: PARKED_MS, sinceMs: dueMs, token: null });
+      return 'parked';
+    }
+    if (old.repeat !== undefined) {
+      const occurrence = await this.#startOccurrence(txn, old.repeat, id);
+      if (occurrence === undefined) return 'blocked';
+      old = { ...occurrence, ...old };
+    }
+    throttle?.noteStart(old.group);
+    return this.#lease(txn, id, old, body, dueMs);
+  }
+
+  /** Leases the job at a key of a line, or deletes the key if an older consumer has left it. */
+  #claimParked(txn: JobTransaction, { candidate: { key, id }, state, body }: Found): Claimed | undefined {
+    const isParked = state !== undefined && this.#positions(id, state).some((one) => equalBytes(one, key));
+    if (isParked && body !== undefined) return this.#lease(txn, id, state, body, state.sinceMs ?? 0);
+    txn.source.deleteOwned(key);
+    return undefined;
+  }
+
+  #setting(job: JobSettings, name: keyof JobSettings): number {
+    return job[name] ?? this.policy[name];
   }
 
   /** Deletes a key of the ranking that no longer matches its job. For a key of the schedule, invariant 2 forbids that. */
@@ -264,25 +374,29 @@ export class JobStore {
   }
 
   /** Begins a delivery. The start timestamp of the transaction identifies it. */
-  async #lease(txn: JobTransaction, id: string, old: JobRecord): Promise<JobRecord> {
+  #lease(txn: JobTransaction, id: string, old: JobRecord, body: Uint8Array, wasDueMs: number): Claimed {
     assert(old.dueMs <= txn.nowMs, 'a job is leased only when it is due, or when its last lease has expired');
     const dueMs = leaseEndMs(txn, this.policy.leaseMs);
     const state = { ...old, dueMs, attempts: old.attempts + 1, token: txn.source.startTs };
-    await this.#schedule(txn, id, old, state);
-    return state;
+    this.#schedule(txn, id, old, state);
+    return { id, value: decodeValue(this.records.key('body', id), body), body, state, wasDueMs };
   }
 
-  /** Marks an occurrence as the running one, so that concurrent claims conflict. Returns false if another is leased. */
-  async #startOccurrence(txn: JobTransaction, name: string, id: string): Promise<boolean> {
+  /** Marks an occurrence as the running one, so that concurrent claims conflict. Returns undefined if another is leased. */
+  async #startOccurrence(
+    txn: JobTransaction,
+    name: string,
+    id: string,
+  ): Promise<Pick<JobRecord, 'scheduledMs'> | undefined> {
     const { records } = this;
     // An older consumer leases the pending occurrence without marking it.
     const [marked, repeat] = await Promise.all([records.get(txn, 'running', name), records.get(txn, 'repeat', name)]);
     for (const otherId of new Set([marked ?? id, repeat?.jobId ?? id])) {
       const other = otherId === id ? undefined : await records.get(txn, 'job', otherId);
-      if (other !== undefined && isLeased(other, txn)) return false;
+      if (other !== undefined && isLeased(other, txn)) return undefined;
     }
     await txn.source.put(records.key('running', name), encodeValue(id));
-    return true;
+    return repeat?.jobId === id ? { scheduledMs: Math.round(repeat.at.calendarMs) } : {};
   }
 
   /** Returns the current state of a job if it is still in the delivery that `claim` describes. */
@@ -291,30 +405,53 @@ export class JobStore {
     return current?.token === state.token && current.attempts === state.attempts ? current : undefined;
   }
 
-  renew(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
+  renew(txn: JobTransaction, id: string, old: JobRecord): void {
     assert(old.token !== null, 'only a delivery has a lease to renew');
-    return this.#schedule(txn, id, old, { ...old, dueMs: leaseEndMs(txn, this.policy.leaseMs) });
+    this.#schedule(txn, id, old, { ...old, dueMs: leaseEndMs(txn, this.policy.leaseMs) });
   }
 
   /** Undoes a claim, including its attempt and the job's position in the queue. */
-  release(txn: JobTransaction, { id, wasDueMs }: Claimed, old: JobRecord): Promise<void> {
+  release(txn: JobTransaction, { id, wasDueMs }: Claimed, old: JobRecord): void {
     assert(old.token !== null, 'only a delivery can be undone');
-    return this.#schedule(txn, id, old, { ...old, dueMs: wasDueMs, attempts: old.attempts - 1, token: null });
+    this.#schedule(txn, id, old, { ...old, dueMs: wasDueMs, attempts: old.attempts - 1, token: null });
   }
 
-  async remove(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
+  /** Whether a job is kept, with its result, after it has been acknowledged. */
+  keepsResult(job: JobSettings): boolean {
+    return this.#setting(job, 'keepCompletedMs') > 0;
+  }
+
+  /** Deletes an acknowledged job, or keeps it until the sweeper of expired entries deletes it. */
+  async complete(txn: JobTransaction, { id, body }: Claimed, old: JobRecord, result: unknown): Promise<void> {
+    if (!this.keepsResult(old)) return await this.#remove(txn, id, old);
+    const { records } = this;
+    const completed = encodeValue({
+      ...identityOf(old),
+      attempts: old.attempts,
+      completedAtMs: txn.calendarMs,
+      ...(result !== undefined && { result }),
+    } satisfies CompletedRecord);
     await this.#retire(txn, id, old);
-    await txn.source.delete(this.records.key('body', id));
+    const expiresMs = txn.nowMs + Math.ceil(this.#setting(old, 'keepCompletedMs'));
+    putRecord(txn.source, records.layout, records.key('completed', id), completed, expiresMs, undefined);
+    putRecord(txn.source, records.layout, records.key('body', id), body, expiresMs, undefined);
+  }
+
+  async #remove(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
+    await this.#retire(txn, id, old);
+    txn.source.deleteOwned(this.records.key('body', id));
   }
 
   /** Schedules the next attempt, or buries the job if there is none. */
-  fail(txn: JobTransaction, id: string, old: JobRecord, failure: JobFailure, isPermanent: boolean): Promise<void> {
+  async fail(txn: JobTransaction, id: string, old: JobRecord, failure: JobFailure, retry: Retry): Promise<void> {
     assert(old.token !== null, 'only a delivery can fail');
-    const { maxAttempts, backoffMs: baseMs } = this.policy;
-    if (isPermanent || old.attempts >= maxAttempts) return this.#bury(txn, id, old, failure);
+    const { isPermanent = false, usesAttempt = true } = retry;
+    const [maxAttempts, baseMs] = [this.#setting(old, 'maxAttempts'), this.#setting(old, 'backoffMs')];
+    if (isPermanent || (usesAttempt && old.attempts >= maxAttempts)) return await this.#bury(txn, id, old, failure);
     const error = failure.error.slice(0, ERROR_LENGTH_MAX);
-    const delayMs = backoffMs({ baseMs, capMs: Math.max(baseMs, BACKOFF_MS_MAX) }, old.attempts - 1);
-    return this.#schedule(txn, id, old, { ...old, dueMs: txn.nowMs + delayMs, token: null, error });
+    const delayMs = retry.delayMs ?? backoffMs({ baseMs, capMs: Math.max(baseMs, BACKOFF_MS_MAX) }, old.attempts - 1);
+    const attempts = usesAttempt ? old.attempts : old.attempts - 1;
+    this.#schedule(txn, id, old, { ...old, dueMs: txn.nowMs + delayMs, token: null, attempts, error });
   }
 
   /** Stops claims from returning jobs. Returns false if the queue was already paused. */
@@ -335,7 +472,7 @@ export class JobStore {
   /** Deletes a job that is not dead. Returns false if there is none with this ID. */
   async cancel(txn: JobTransaction, id: string): Promise<boolean> {
     const old = await this.records.get(txn, 'job', id);
-    if (old !== undefined) await this.remove(txn, id, old);
+    if (old !== undefined) await this.#remove(txn, id, old);
     return old !== undefined;
   }
 
@@ -344,8 +481,8 @@ export class JobStore {
     const dead = await this.records.get(txn, 'dead', id);
     if (dead === undefined || (await this.#holderOfDedupeKey(txn, dead)) !== undefined) return false;
     await txn.source.delete(this.records.key('dead', id));
-    await this.#schedule(txn, id, undefined, { ...identityOf(dead), dueMs: txn.nowMs, attempts: 0, token: null });
-    await this.#holdDedupeKey(txn, id, dead);
+    this.#schedule(txn, id, undefined, { ...identityOf(dead), dueMs: txn.nowMs, attempts: 0, token: null });
+    this.#holdDedupeKey(txn, id, dead);
     return true;
   }
 
@@ -363,7 +500,7 @@ export class JobStore {
     name: string,
     body: Uint8Array,
     recurrence: Recurrence,
-    priority = 0,
+    settings: JobSettings & Pick<JobIdentity, 'priority'>,
   ): Promise<void> {
     const { records } = this;
     const at = await nextOccurrence(recurrence, nowOf(txn));
@@ -372,14 +509,19 @@ export class JobStore {
     const pending = old && (await records.get(txn, 'job', old.jobId));
     await txn.source.put(records.key('template', name), body);
     if (old === undefined || pending === undefined)
-      return await this.#enqueueOccurrence(txn, name, body, { recurrence, at, priority });
-    let kept: RepeatRecord = { ...old, recurrence, priority };
+      return await this.#enqueueOccurrence(txn, name, body, { ...settings, recurrence, at });
+    let kept: RepeatRecord = { ...settings, recurrence, jobId: old.jobId, at: old.at };
     // An occurrence that has been delivered is left as it is.
-    if (pending.attempts === 0) {
+    if (!wasDelivered(pending)) {
       if (!isDeepStrictEqual({ ...old.recurrence }, recurrence)) kept = { ...kept, at };
       await txn.source.put(records.key('body', old.jobId), body);
-      const state = { ...identityOf({ repeat: name, priority }), dueMs: kept.at.timestampMs, attempts: 0, token: null };
-      await this.#schedule(txn, old.jobId, pending, state);
+      const state = {
+        ...identityOf({ ...settings, repeat: name }),
+        dueMs: kept.at.timestampMs,
+        attempts: 0,
+        token: null,
+      };
+      this.#schedule(txn, old.jobId, pending, state);
     }
     await txn.source.put(records.key('repeat', name), encodeValue(kept));
   }
@@ -391,7 +533,7 @@ export class JobStore {
     await txn.source.delete(this.records.key('repeat', name));
     await txn.source.delete(this.records.key('template', name));
     const pending = await this.records.get(txn, 'job', old.jobId);
-    if (pending !== undefined && !isLeased(pending, txn)) await this.remove(txn, old.jobId, pending);
+    if (pending !== undefined && !isLeased(pending, txn)) await this.#remove(txn, old.jobId, pending);
     return true;
   }
 
@@ -401,21 +543,24 @@ export class JobStore {
     body: Uint8Array,
     repeat: Omit<RepeatRecord, 'jobId'>,
   ): Promise<void> {
-    const jobId = await this.#create(txn, body, repeat.at.timestampMs, {
-      repeat: name,
-      priority: repeat.priority ?? 0,
-    });
+    const jobId = this.#create(txn, body, repeat.at.timestampMs, { ...repeat, repeat: name });
     await txn.source.put(this.records.key('repeat', name), encodeValue({ ...repeat, jobId } satisfies RepeatRecord));
   }
 
   /** The ID is unique in the cluster, and sorts after the IDs of all earlier transactions. */
-  async #create(txn: JobTransaction, body: Uint8Array, dueMs: number, identity: JobIdentity): Promise<string> {
+  #create(
+    txn: JobTransaction,
+    body: Uint8Array,
+    dueMs: number,
+    identity: JobIdentity,
+    rerun?: Pick<JobRecord, 'rerunMs'>,
+  ): string {
     const { source } = txn;
     const sequence = SEQUENCES.get(source) ?? 0;
     SEQUENCES.set(source, sequence + 1);
     const id = `${source.startTs.toString(16).padStart(16, '0')}${sequence.toString(16).padStart(6, '0')}`;
-    await source.put(this.records.key('body', id), body);
-    await this.#schedule(txn, id, undefined, { ...identityOf(identity), dueMs, attempts: 0, token: null });
+    source.putOwned(this.records.key('body', id), body, false);
+    this.#schedule(txn, id, undefined, { ...identityOf(identity), ...rerun, dueMs, attempts: 0, token: null });
     return id;
   }
 
@@ -435,8 +580,17 @@ export class JobStore {
     return state && holder;
   }
 
-  async #holdDedupeKey(txn: JobTransaction, id: string, { dedupeKey }: JobIdentity): Promise<void> {
-    if (dedupeKey !== undefined) await txn.source.put(this.records.key('unique', dedupeKey), encodeValue(id));
+  #holdDedupeKey({ source }: JobTransaction, id: string, { dedupeKey }: JobIdentity): void {
+    if (dedupeKey !== undefined) source.putOwned(this.records.key('unique', dedupeKey), encodeValue(id), false);
+  }
+
+  /** Gives a rerun its deduplication key, which makes it an ordinary job. */
+  #promote(txn: JobTransaction, id: string, old: JobRecord): JobRecord {
+    const { rerunMs = 0, ...rest } = old;
+    const state = old.token === null ? { ...rest, dueMs: Math.max(rerunMs, txn.nowMs) } : rest;
+    this.#schedule(txn, id, old, state);
+    this.#holdDedupeKey(txn, id, old);
+    return state;
   }
 
   async #bury(txn: JobTransaction, id: string, old: JobRecord, { error, stack, cause }: JobFailure): Promise<void> {
@@ -453,12 +607,15 @@ export class JobStore {
     await txn.source.put(this.records.key('dead', id), encodeValue(dead));
   }
 
-  /** Deletes the state of a job, releases its deduplication key, and continues its repeating job. */
+  /** Deletes the state of a job, releases its deduplication key or hands it to its rerun, and continues its repeating job. */
   async #retire(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
     const { records } = this;
-    await this.#unschedule(txn, id, old);
-    await txn.source.delete(records.key('job', id));
-    if (old.dedupeKey !== undefined) await txn.source.delete(records.key('unique', old.dedupeKey));
+    this.#unschedule(txn, id, old);
+    txn.source.deleteOwned(records.key('job', id));
+    if (old.dedupeKey !== undefined && old.rerunMs === undefined)
+      txn.source.deleteOwned(records.key('unique', old.dedupeKey));
+    const rerun = old.rerunId === undefined ? undefined : await records.get(txn, 'job', old.rerunId);
+    if (rerun !== undefined) this.#promote(txn, old.rerunId as string, rerun);
     if (old.repeat !== undefined) await this.#endOccurrence(txn, old.repeat, id);
   }
 
@@ -476,36 +633,53 @@ export class JobStore {
   }
 
   /** Writes the state of a job, and moves its keys in the schedule and the ranking. */
-  async #schedule(txn: JobTransaction, id: string, old: JobRecord | undefined, state: JobRecord): Promise<void> {
+  #schedule(txn: JobTransaction, id: string, old: JobRecord | undefined, state: JobRecord): void {
     assert(state.attempts >= (state.token === null ? 0 : 1), 'a lease counts as an attempt');
     assert(
       old === undefined || (old.dedupeKey === state.dedupeKey && old.repeat === state.repeat),
       'a job keeps its identity',
     );
-    if (old !== undefined) await this.#unschedule(txn, id, old);
-    await txn.source.batchPut([
-      ...this.#positions(id, state).map((key) => [key, NO_VALUE] as const),
+    if (old !== undefined) this.#unschedule(txn, id, old);
+    const mark = state.token === null ? NO_VALUE : LEASED_VALUE;
+    txn.source.putAllOwned([
+      ...this.#positions(id, state).map((key) => [key, mark] as const),
       [this.records.key('job', id), encodeValue(state)],
     ]);
-    if (state.token === null && state.dueMs <= txn.nowMs) txn.onJobDue?.(this.name, state.dueMs);
+    const isDue = state.token === null && state.dueMs !== PARKED_MS && state.dueMs <= txn.nowMs;
+    if (isDue) txn.onJobDue?.(this.name, state.dueMs);
   }
 
-  async #unschedule(txn: JobTransaction, id: string, old: JobRecord): Promise<void> {
-    for (const key of this.#positions(id, old)) await txn.source.delete(key);
+  #unschedule(txn: JobTransaction, id: string, old: JobRecord): void {
+    for (const key of this.#positions(id, old)) txn.source.deleteOwned(key);
   }
 
-  #positions(id: string, { dueMs, priority }: JobRecord): Uint8Array[] {
+  #positions(id: string, { dueMs, priority = 0, group = '', sinceMs = 0 }: JobRecord): Uint8Array[] {
     const due = this.records.key('due', dueMs, id);
-    return priority === undefined ? [due] : [due, this.records.key('rank', -priority, dueMs, id)];
+    if (dueMs === PARKED_MS) return [due, this.records.key('line', group, -priority, sinceMs, id)];
+    return priority === 0 ? [due] : [due, this.records.key('rank', -priority, dueMs, id)];
   }
 }
 
-function identityOf({ dedupeKey, repeat, priority = 0 }: JobIdentity): JobIdentity {
-  return {
-    ...(dedupeKey !== undefined && { dedupeKey }),
-    ...(repeat !== undefined && { repeat }),
-    ...(priority > 0 && { priority }),
-  };
+const IDENTITY = [
+  'dedupeKey',
+  'repeat',
+  'scheduledMs',
+  'group',
+  'maxAttempts',
+  'backoffMs',
+  'keepCompletedMs',
+  'trace',
+] as const;
+
+function identityOf(job: JobIdentity): JobIdentity {
+  const identity: Record<string, unknown> = {};
+  for (const name of IDENTITY) if (job[name] !== undefined) identity[name] = job[name];
+  return (job.priority ?? 0) > 0 ? { ...identity, priority: job.priority as number } : identity;
+}
+
+/** A retry that has used no attempt leaves only its error. */
+function wasDelivered({ attempts, error }: JobRecord): boolean {
+  return attempts > 0 || error !== undefined;
 }
 
 function isLeased({ token, dueMs }: JobRecord, { nowMs }: Reader): boolean {

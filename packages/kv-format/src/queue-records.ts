@@ -1,8 +1,9 @@
 /** The keys and records of one queue. */
 import type { KeySpan } from '@tessera/base';
-import type { Snapshot } from '@tessera/client';
+import type { Client, Snapshot, Transaction } from '@tessera/client';
+import { sharedServicesOf } from '@tessera/client/extension';
 import type { KeyPart } from './key-codec.ts';
-import type { Section } from './layout.ts';
+import type { Layout, Section } from './layout.ts';
 import type { Instant, Recurrence } from './recurrence.ts';
 import { UnreadableEntryError } from './unreadable-entry.ts';
 import { decodeValue } from './value-codec.ts';
@@ -13,7 +14,31 @@ export interface Reader {
   readonly nowMs: number;
 }
 
-export interface JobRecord {
+/** The due time of a job that waits in the line of its group. It sorts before all times at which claims search. */
+export const PARKED_MS = -1;
+
+/** What a producer has chosen for a job. For a setting that is absent, that of the consumer applies. */
+export interface JobSettings {
+  readonly maxAttempts?: number;
+  readonly backoffMs?: number;
+  readonly keepCompletedMs?: number;
+}
+
+/** What a job keeps through all its transitions. */
+export interface JobIdentity extends JobSettings {
+  readonly dedupeKey?: string;
+  /** The name of the repeating job of which this is an occurrence. */
+  readonly repeat?: string;
+  /** The calendar time for which the occurrence was scheduled. Its first claim records it. */
+  readonly scheduledMs?: number;
+  /** It is absent for the default, 0. */
+  readonly priority?: number;
+  readonly group?: string;
+  /** The trace context of the producer, as the headers of a propagator. */
+  readonly trace?: Readonly<Record<string, string>>;
+}
+
+export interface JobRecord extends JobIdentity {
   readonly dueMs: number;
   /** The number of deliveries so far. */
   readonly attempts: number;
@@ -21,15 +46,39 @@ export interface JobRecord {
   readonly token: bigint | null;
   /** The reason why the last attempt failed. */
   readonly error?: string;
-  readonly dedupeKey?: string;
-  /** The name of the repeating job of which this is an occurrence. */
-  readonly repeat?: string;
-  /** It is absent for the default, 0. */
-  readonly priority?: number;
+  /** The time at which the job became due. It has a meaning only while `dueMs` is {@link PARKED_MS}. */
+  readonly sinceMs?: number;
+  /** The ID of the job that waits for this one's deduplication key. It is void if that job has no state record. */
+  readonly rerunId?: string;
+  /** Present while the job waits for its deduplication key. It is the earliest time at which the job may then run. */
+  readonly rerunMs?: number;
 }
 
-/** What a job keeps through all its transitions. */
-export type JobIdentity = Pick<JobRecord, 'dedupeKey' | 'repeat' | 'priority'>;
+export interface CompletedRecord extends JobIdentity {
+  readonly attempts: number;
+  /** The calendar time of the acknowledgment. */
+  readonly completedAtMs: number;
+  readonly result?: unknown;
+}
+
+/** At most `max` jobs start within any period of `perMs`. */
+export interface RateLimit {
+  readonly max: number;
+  readonly perMs: number;
+}
+
+/** The rate limits of a queue, which hold across all processes. */
+export interface RateLimits {
+  /** The limit for all jobs of the queue together. */
+  readonly queue?: RateLimit | undefined;
+  /** The limit for the jobs of each `group`. It does not apply to jobs without a group. */
+  readonly group?: RateLimit | undefined;
+}
+
+export interface LimitsRecord extends RateLimits {
+  /** It grows with each change, which opens the gates of earlier versions. */
+  readonly version: number;
+}
 
 /** Why an attempt failed. */
 export interface JobFailure {
@@ -45,7 +94,7 @@ export interface DeadRecord extends JobIdentity, JobFailure {
   readonly failedAtMs?: number;
 }
 
-export interface RepeatRecord {
+export interface RepeatRecord extends JobSettings {
   readonly recurrence: Recurrence;
   /** The job of the pending occurrence, and the time for which it was scheduled. */
   readonly jobId: string;
@@ -56,23 +105,30 @@ export interface RepeatRecord {
 /** The value of each kind of key. */
 interface Records {
   readonly body: unknown;
+  readonly completed: CompletedRecord;
   readonly dead: DeadRecord;
   readonly due: never;
+  readonly gate: never;
   readonly job: JobRecord;
+  readonly limits: never;
+  readonly line: never;
   readonly paused: never;
   readonly rank: never;
   readonly repeat: RepeatRecord;
   readonly running: string;
+  readonly starts: never;
   readonly template: unknown;
   readonly unique: string;
 }
 
 export class QueueRecords {
   readonly name: string;
+  readonly layout: Layout;
   readonly #section: Section;
 
-  constructor(section: Section, name: string) {
-    this.#section = section;
+  constructor(layout: Layout, name: string) {
+    this.layout = layout;
+    this.#section = layout.queues;
     this.name = name;
   }
 
@@ -80,9 +136,9 @@ export class QueueRecords {
     return this.#section.key([this.name, kind, ...parts]);
   }
 
-  /** Returns the keys of the state record, the dead record and the body of a job. */
-  keysOfJob(id: string): [Uint8Array, Uint8Array, Uint8Array] {
-    return [this.key('job', id), this.key('dead', id), this.key('body', id)];
+  /** Returns the keys of the state record, the dead record, the completed record and the body of a job. */
+  keysOfJob(id: string): [Uint8Array, Uint8Array, Uint8Array, Uint8Array] {
+    return [this.key('job', id), this.key('dead', id), this.key('completed', id), this.key('body', id)];
   }
 
   range(kind: keyof Records, ...parts: KeyPart[]): KeySpan {
@@ -109,7 +165,14 @@ export class QueueRecords {
     return (await source.get(this.key('paused'))) !== undefined;
   }
 
-  /** Returns the time until a job can be claimed, if nothing is written. */
+  /** Reads what controls the claims of the queue, in one request. */
+  async switches({ source }: Reader): Promise<{ isPaused: boolean; limits: LimitsRecord | undefined }> {
+    const key = this.key('limits');
+    const [paused, limits] = await source.batchGet([this.key('paused'), key]);
+    return { isPaused: paused !== undefined, limits: limits && decodeValue<LimitsRecord>(key, limits) };
+  }
+
+  /** Returns the time until a job is due, if nothing is written. A rate limit may delay it further. */
   async untilDueMs(reader: Reader): Promise<number> {
     if (await this.isPaused(reader)) return Infinity;
     for await (const { key } of reader.source.scan({ ...this.range('due'), limit: 1, keyOnly: true }))
@@ -127,3 +190,33 @@ export class QueueRecords {
     });
   }
 }
+
+/** The transaction in which a transition runs. It must be optimistic. */
+export interface JobTransaction extends Reader {
+  readonly source: Transaction;
+  /** The database's calendar time at `nowMs`. */
+  readonly calendarMs: number;
+  /** Called for each job that can be claimed as soon as the transaction commits. */
+  onJobDue?(queue: string, dueMs: number): void;
+}
+
+/** Returns the transaction of a client with its times, for the tools that change jobs without the key-value API. */
+export function jobTransactionOf(client: Client, source: Transaction): JobTransaction {
+  const { clock } = sharedServicesOf(client);
+  return { source, nowMs: clock.steadyMs(source.startTs), calendarMs: clock.calendarMs(source.startTs) };
+}
+
+/** A key of the schedule, the ranking or a line. */
+export interface Candidate {
+  readonly key: Uint8Array;
+  readonly id: string;
+  /** For a key of a line, it is the time at which the line's gate has opened. */
+  readonly dueMs: number;
+  /** It is 0 for a key of the schedule. */
+  readonly priority: number;
+}
+
+/** The value of a key that only marks a position. */
+export const NO_VALUE: Uint8Array = Uint8Array.of(0);
+/** The value of a leased job's key in the schedule. It is one byte longer, so the size of a range reveals their number. */
+export const LEASED_VALUE: Uint8Array = Uint8Array.of(0, 0);

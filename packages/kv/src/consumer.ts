@@ -14,9 +14,9 @@ import { outsideCallbacks } from '@tessera/client/extension';
 import { type Clock, endsWithin, setTick } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
 import type { JobStore } from '@tessera/kv-format';
-import { JobCancelledError, JobTimeoutError } from './errors.ts';
+import { JobCancelledError, JobTimeoutError, PermanentJobError, RetryJobError } from './errors.ts';
 import { FULL_SCAN_INTERVAL_MS } from './idle-polls.ts';
-import { type Delivery, type Job, takeJobs } from './job.ts';
+import { copyOf, type Delivery, type Job, takeJobs } from './job.ts';
 import { COUNT, checkArgument, checkOptions, DELAY, DURATION, FUNCTION, OptionCheck, type Rules } from './options.ts';
 import { type AutoScope, isClosed, traced } from './scope.ts';
 
@@ -61,7 +61,8 @@ export function stopTimeoutOf(method: string, options: StopOptions | undefined):
 
 /** Why the consumer stops waiting for a handler. */
 type Outcome =
-  { readonly kind: 'returned' } | { readonly kind: 'threw' | 'timed out' | 'abandoned'; readonly error: unknown };
+  | { readonly kind: 'returned'; readonly result: unknown }
+  | { readonly kind: 'threw' | 'timed out' | 'abandoned'; readonly error: unknown };
 
 interface Running {
   readonly delivery: Delivery;
@@ -149,11 +150,10 @@ export class Consumer<T> implements AsyncDisposable {
       const isFullScan = clock.monotonicMs() - fullScanMs >= FULL_SCAN_INTERVAL_MS;
       fromMs = isFullScan ? 0 : Math.min(fromMs, this.#notifiedMs);
       this.#notifiedMs = Infinity;
-      let taken = 0;
+      let [taken, waitMs] = [0, Infinity];
       try {
-        const { jobs, resumeMs } = await takeJobs<T>(this.#scope, this.#store, { limit, fromMs, autoRenew: true });
-        taken = jobs.length;
-        fromMs = resumeMs;
+        const { jobs, ...next } = await takeJobs<T>(this.#scope, this.#store, { limit, fromMs, autoRenew: true });
+        [taken, fromMs, waitMs] = [jobs.length, next.resumeMs, next.waitMs];
         // A handler that calls `AsyncLocalStorage.enterWith` would otherwise change the context of this loop.
         for (const { job, delivery } of jobs)
           new AsyncResource('TesseraJob').runInAsyncScope(() => this.#start(job, delivery, timeoutMs));
@@ -164,19 +164,24 @@ export class Consumer<T> implements AsyncDisposable {
         if (!this.#isStopping) await this.#pause(ERROR_PAUSE_MS);
       }
       if (isFullScan) fullScanMs = clock.monotonicMs();
-      if (taken === 0 && this.#notifiedMs === Infinity && !this.#isStopping)
-        fromMs = await this.#waitForJob(pollMs, fromMs);
+      if (taken === 0 && waitMs > 0 && this.#notifiedMs === Infinity && !this.#isStopping)
+        fromMs = await this.#waitForJob(pollMs, fromMs, waitMs);
     }
     await Promise.all(Array.from(this.#running, ({ settled }) => settled));
     consumers.delete(this);
   }
 
-  /** Resolves with the time from which to claim, when a poll has found a job or something else wakes the loop. */
-  async #waitForJob(pollMs: number, fromMs: number): Promise<number> {
+  /** Resolves with the time from which to claim, when a poll has found a job, a rate limit has ended, or something else wakes the loop. */
+  async #waitForJob(pollMs: number, fromMs: number, waitMs: number): Promise<number> {
     const { promise, resolve } = Promise.withResolvers<number>();
     this.#wake = () => resolve(fromMs);
     using _ = this.#scope.context.idlePolls.add(this.#store, fromMs, pollMs, resolve);
-    return await promise;
+    // Polls find a parked job once per second, so a longer wait needs no timer.
+    const timer =
+      waitMs <= Math.max(pollMs, FULL_SCAN_INTERVAL_MS)
+        ? this.#scope.context.clock.setTimer(waitMs, this.#wake)
+        : undefined;
+    return await promise.finally(() => timer?.cancel());
   }
 
   #pause(pollMs: number): Promise<void> {
@@ -209,9 +214,19 @@ export class Consumer<T> implements AsyncDisposable {
     if (this.#isStopping) finish({ kind: 'abandoned', error: undefined });
     else {
       traced({ operation: 'queue.handle', key: [this.#store.name] }, async () => await this.#handler(job)).then(
-        () => finish({ kind: 'returned' }),
+        (result) => finish(this.#outcomeOf(delivery, result)),
         (error: unknown) => finish({ kind: 'threw', error }),
       );
+    }
+  }
+
+  /** The handler has done its work, so a result that cannot be stored must not make it run again. */
+  #outcomeOf({ claimed }: Delivery, result: unknown): Outcome {
+    try {
+      return { kind: 'returned', result: this.#store.keepsResult(claimed.state) ? copyOf(result) : undefined };
+    } catch (cause) {
+      const message = `the handler has finished, but its result cannot be stored: ${(cause as Error).message}`;
+      return { kind: 'threw', error: new PermanentJobError(message, { cause }) };
     }
   }
 
@@ -219,16 +234,24 @@ export class Consumer<T> implements AsyncDisposable {
     const { report } = this.#scope.context;
     const { kind } = outcome;
     delivery.lease.end();
-    if (kind === 'timed out' || (kind === 'threw' && !isClosed(outcome.error) && !isCancellation(outcome.error)))
-      report(outcome.error, job);
+    if (kind === 'timed out' || (kind === 'threw' && isFailure(outcome.error))) report(outcome.error, job);
     let settling: Promise<void> | undefined;
     if (!delivery.isSettled)
-      settling = kind === 'returned' ? job.ack() : kind === 'abandoned' ? job.release() : job.fail(outcome.error);
+      settling =
+        kind === 'returned'
+          ? job.ack({ result: outcome.result })
+          : kind === 'abandoned'
+            ? job.release()
+            : job.fail(outcome.error);
     // This comes after the call above, so that a handler which reacts with `fail` or `ack` is too late.
     if (kind === 'timed out' || kind === 'abandoned') delivery.lease.interrupt(outcome.error);
     // If this fails, the lease expires and the job is delivered again.
     await settling?.catch((error: unknown) => delivery.isSettled || report(error, job));
   }
+}
+
+function isFailure(error: unknown): boolean {
+  return error instanceof RetryJobError ? error.usesAttempt : !isClosed(error) && !isCancellation(error);
 }
 
 /** A handler that honors its signal throws the signal's reason, or an AbortError whose cause it is. */

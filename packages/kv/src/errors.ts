@@ -1,7 +1,7 @@
 /** The errors that the key-value API adds to those of the client. */
 import { ClientError } from '@tessera/client';
 import type { KeyPart } from '@tessera/kv-format';
-import { show } from './options.ts';
+import { ANY, checkArgument, checkOptions, DELAY, FLAG, NAME, type Rules, show } from './options.ts';
 
 /** `insert` was called for a key that already has a value. */
 export class KeyExistsError extends ClientError {
@@ -75,5 +75,44 @@ export class PermanentJobError extends ClientError {
   override name = 'PermanentJobError';
   constructor(message: string, options?: { readonly cause?: unknown }) {
     super('Client:PermanentJob', message, options);
+  }
+}
+
+/** Options of {@link RetryJobError}. */
+export interface RetryJobOptions {
+  /** The time until the next attempt. Default: the job's backoff. */
+  readonly delayMs?: number | undefined;
+  /** With `false`, the delivery does not count towards `maxAttempts`, and is not reported to `onError`. Default: true. */
+  readonly usesAttempt?: boolean | undefined;
+  readonly cause?: unknown;
+}
+
+const RETRY: Rules<RetryJobOptions> = { delayMs: DELAY, usesAttempt: FLAG, cause: ANY };
+
+/** A queue handler throws this to choose when its job runs again, such as after the `Retry-After` of a response. */
+export class RetryJobError extends ClientError {
+  override name = 'RetryJobError';
+  readonly delayMs: number | undefined;
+  readonly usesAttempt: boolean;
+  constructor(message: string, options: RetryJobOptions = {}) {
+    checkArgument('RetryJobError', 'the message', message, NAME);
+    checkOptions('RetryJobError', options, RETRY);
+    const { delayMs, usesAttempt = true, cause } = options;
+    super('Client:RetryJob', message, cause === undefined ? undefined : { cause });
+    this.delayMs = delayMs && Math.ceil(delayMs);
+    this.usesAttempt = usesAttempt;
+  }
+}
+
+/** `queue.result` cannot return a result, because the job is dead or no longer exists. */
+export class JobResultError extends ClientError {
+  override name = 'JobResultError';
+  /** A job is `missing` if it was cancelled or discarded, or if its `keepCompletedMs` have passed. */
+  readonly reason: 'dead' | 'missing';
+  constructor(subject: string, error: string | undefined) {
+    const missing =
+      'does not exist: it was cancelled or discarded, or has completed and is not kept; raise keepCompletedMs';
+    super('Client:JobResult', `${subject} ${error === undefined ? missing : `is dead: ${error}`}`);
+    this.reason = error === undefined ? 'missing' : 'dead';
   }
 }

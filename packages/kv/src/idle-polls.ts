@@ -95,7 +95,8 @@ async function pollQueue(queue: IdleQueue, reader: Promise<Reader>, isFullScan: 
     const key = await firstKeyIn(source as Snapshot, isFullScan ? queue.whole : queue.recent);
     const dueMs = key === undefined ? Number.POSITIVE_INFINITY : (queue.records.parts(key)[1] as number);
     if (dueMs > nowMs) return;
-    fromMs = Math.min(fromMs, dueMs);
+    // The key of a parked job has a negative time. Only a claim knows whether its group may continue.
+    fromMs = Math.max(0, Math.min(fromMs, dueMs));
   } catch {
     // The claim encounters the failure again.
   } finally {

@@ -123,6 +123,8 @@ export type {
   Key,
   KeyPart,
   KeyPartInput,
+  RateLimit,
+  RateLimits,
   RepeatInfo,
 } from '@tessera/kv-format';
 export { UnreadableEntryError } from '@tessera/kv-format';
@@ -140,10 +142,11 @@ export type {
 export type { CollectionOptions, Entries, GetOptions, SetOptions } from './entries.ts';
 export * from './errors.ts';
 export type { Job } from './job.ts';
+export type { ResultOptions } from './job-result.ts';
 export type { Entry, Listing, ListOptions, Page } from './listing.ts';
 export type { Lock, TryLockOptions } from './lock.ts';
 export { type OpenOptions, open } from './open.ts';
-export type { DeadJob, EnqueueOptions, Queue, QueueOptions, RepeatOptions } from './queue.ts';
+export type { DeadJob, EnqueueOptions, JobOptions, Queue, QueueOptions, RepeatOptions } from './queue.ts';
 export type { Schema, SchemaResult } from './schema.ts';
 export type { FailedJob, Span, TransactionHandle } from './scope.ts';
 export type { WaitLockOptions } from './wait-for-lock.ts';

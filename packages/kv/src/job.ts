@@ -1,12 +1,31 @@
+// biome-ignore-all lint/style/noRestrictedGlobals: a Date is a value of the user here, not the clock
 /** One delivery of a job to a consumer. */
 
-import { isError } from '@tessera/base';
+import { EMPTY_BYTES, isError } from '@tessera/base';
+import { InvalidArgumentError } from '@tessera/client';
 import { trackWrites } from '@tessera/client/extension';
-import type { Claimed, JobFailure, JobRecord, JobStore } from '@tessera/kv-format';
-import { PermanentJobError } from './errors.ts';
+import {
+  type Claimed,
+  decodeValue,
+  encodeValue,
+  type JobFailure,
+  type JobRecord,
+  type JobStore,
+} from '@tessera/kv-format';
+import { PermanentJobError, RetryJobError } from './errors.ts';
 import { Lease } from './lease.ts';
-import { checkArity, show } from './options.ts';
-import { type Attempt, AutoScope, attemptOf, checkNoArguments, type Scope, type TransactionHandle } from './scope.ts';
+import { ANY, checkArity, checkOptions, show } from './options.ts';
+import {
+  type Attempt,
+  AutoScope,
+  attemptOf,
+  attempts,
+  checkNoArguments,
+  type Scope,
+  type TransactionHandle,
+} from './scope.ts';
+
+type Change = (attempt: Attempt, state: JobRecord) => Promise<void> | void;
 
 export interface Delivery {
   readonly store: JobStore;
@@ -30,6 +49,10 @@ export class Job<T> {
   readonly value: T;
   /** The number of this delivery, starting at 1. */
   readonly attempt: number;
+  /** The `group` with which the job was enqueued. */
+  readonly group: string | undefined;
+  /** For an occurrence of a repeating job, the time for which it was scheduled. It is the same in every delivery. */
+  readonly scheduledAt: Date | undefined;
   /** Aborted when the lease is lost, the job is cancelled, its handler times out, or the database starts to close. */
   readonly signal: AbortSignal;
   readonly #scope: Scope;
@@ -46,7 +69,10 @@ export class Job<T> {
     this.id = delivery.claimed.id;
     this.queue = delivery.store.name;
     this.value = delivery.claimed.value as T;
-    this.attempt = delivery.claimed.state.attempts;
+    const { attempts: attempt, group, scheduledMs } = delivery.claimed.state;
+    this.attempt = attempt;
+    this.group = group;
+    this.scheduledAt = scheduledMs === undefined ? undefined : new Date(scheduledMs);
     this.signal = delivery.lease.signal;
   }
 
@@ -55,10 +81,16 @@ export class Job<T> {
     return new Job(attemptOf(tx, this.#scope.context), this.#delivery);
   }
 
-  /** Acknowledges the job, which deletes it. */
-  async ack(): Promise<void> {
-    checkNoArguments('ack', arguments);
-    return this.#settle('job.ack', (attempt, state) => this.#delivery.store.remove(attempt, this.id, state));
+  /** Acknowledges the job. That deletes it, unless it has `keepCompletedMs`, which a `result` requires. */
+  async ack(options: { readonly result?: unknown } = {}): Promise<void> {
+    if (attempts.has(options)) checkNoArguments('ack', arguments);
+    checkArity('ack', arguments, 1);
+    checkOptions('ack', options, { result: ANY });
+    const { store, claimed } = this.#delivery;
+    if (options.result !== undefined && !store.keepsResult(claimed.state))
+      throw new InvalidArgumentError(`ack: job ${this.id} cannot have a result; enqueue it with keepCompletedMs`);
+    const result = copyOf(options.result);
+    return this.#settle('job.ack', (attempt, state) => store.complete(attempt, claimed, state, result));
   }
 
   /** Returns the job to the queue at once. The delivery does not count as an attempt. */
@@ -69,17 +101,20 @@ export class Job<T> {
   }
 
   /**
-   * Schedules the job for another attempt after a backoff. After `maxAttempts`, or with a {@link PermanentJobError}, it
-   * becomes a dead job instead. While the database is closing, any other failure releases the job, because the shutdown
-   * is its likely cause.
+   * Schedules the job for another attempt after a backoff, or as a {@link RetryJobError} specifies. After `maxAttempts`, or with a
+   * {@link PermanentJobError}, it becomes a dead job instead. While the database is closing, any other failure releases the job,
+   * because the shutdown is its likely cause.
    */
   async fail(error?: unknown): Promise<void> {
     checkArity('fail', arguments, 1);
     const isPermanent = error instanceof PermanentJobError;
-    if (this.#scope.context.closing.aborted && !isPermanent) return this.release();
+    const retry = error instanceof RetryJobError ? error : undefined;
+    if (this.#scope.context.closing.aborted && !isPermanent && retry === undefined) return this.release();
     const { store } = this.#delivery;
     const failure = failureOf(error);
-    return this.#settle('job.fail', (attempt, state) => store.fail(attempt, this.id, state, failure, isPermanent));
+    return this.#settle('job.fail', (attempt, state) =>
+      store.fail(attempt, this.id, state, failure, retry ?? { isPermanent }),
+    );
   }
 
   /** Extends the lease to `leaseMs` from now. `consume` does this automatically. */
@@ -87,8 +122,8 @@ export class Job<T> {
     checkNoArguments('renew', arguments);
     const { store, lease } = this.#delivery;
     const sinceMs = this.#scope.context.clock.monotonicMs();
-    return this.#change('job.renew', async (attempt, state) => {
-      await store.renew(attempt, this.id, state);
+    return this.#change('job.renew', (attempt, state) => {
+      store.renew(attempt, this.id, state);
       attempt.afterCommit.push(() => {
         lease.renewed(sinceMs);
         if (this.#delivery.ownedUntilMs > 0) this.#delivery.ownedUntilMs = attempt.nowMs + store.policy.leaseMs;
@@ -96,7 +131,7 @@ export class Job<T> {
     });
   }
 
-  #settle(operation: string, change: (attempt: Attempt, state: JobRecord) => Promise<void>): Promise<void> {
+  #settle(operation: string, change: Change): Promise<void> {
     return this.#change(operation, async (attempt, state) => {
       await change(attempt, state);
       this.#delivery.ownedUntilMs = 0;
@@ -107,7 +142,7 @@ export class Job<T> {
     });
   }
 
-  async #change(operation: string, change: (attempt: Attempt, state: JobRecord) => Promise<void>): Promise<void> {
+  async #change(operation: string, change: Change): Promise<void> {
     const { store, claimed } = this.#delivery;
     await this.#scope.write(
       { operation, key: [store.name] },
@@ -127,6 +162,11 @@ export class Job<T> {
     delivery.isSettled = true;
     return delivery.lease.cancelled();
   }
+}
+
+/** Returns a copy of a result, or throws InvalidArgumentError if it cannot be stored. */
+export function copyOf(result: unknown): unknown {
+  return result === undefined ? undefined : decodeValue<[unknown]>(EMPTY_BYTES, encodeValue([result]))[0];
 }
 
 /** The limit also ends a chain of causes that is circular. */
@@ -161,6 +201,8 @@ export interface Taken<T> {
   readonly jobs: readonly { readonly job: Job<T>; readonly delivery: Delivery }[];
   /** The `fromMs` with which the next call can continue. */
   readonly resumeMs: number;
+  /** The time until a rate limit allows another job. If it is 0, the next call may find one at once. */
+  readonly waitMs: number;
 }
 
 /** Leases up to `limit` jobs that have a priority, or became due at or after `fromMs`. */
@@ -171,7 +213,7 @@ export function takeJobs<T>(
 ): Promise<Taken<T>> {
   const { context } = scope;
   const take = async (attempt: Attempt): Promise<Taken<T>> => {
-    const { claimed: all, resumeMs } = await store.claim(attempt, limit, fromMs);
+    const { claimed: all, resumeMs, waitMs } = await store.claim(attempt, limit, fromMs);
     const jobs = all.map((claimed) => {
       const lease = new Lease(context, `job ${claimed.id} of the queue ${show(store.name)}`, store.policy.leaseMs);
       const delivery = { store, claimed, lease, isSettled: false, ownedUntilMs: claimed.state.dueMs };
@@ -179,7 +221,7 @@ export function takeJobs<T>(
       attempt.afterCommit.push(() => lease.start(autoRenew ? () => job.renew() : undefined));
       return { job, delivery };
     });
-    return { jobs, resumeMs };
+    return { jobs, resumeMs, waitMs };
   };
   return scope.write({ operation: 'queue.take', key: [store.name] }, take, undefined, {
     expectedKey: store.advisoryKey,

@@ -4,19 +4,25 @@ import { InvalidArgumentError } from '@tessera/client';
 import { holdHistory, trackWrites } from '@tessera/client/extension';
 
 import {
+  JOB_ID_LENGTH,
   JOB_STATES,
   type JobCounts,
   type JobInfo,
   type JobListOptions,
   type JobPage,
+  type JobSettings,
   JobStore,
   QueueReader,
   QueueRecords,
+  type RateLimit,
+  type RateLimits,
   type Recurrence,
   type RepeatInfo,
+  setRateLimits,
 } from '@tessera/kv-format';
 import { type ConsumeOptions, Consumer } from './consumer.ts';
 import { type Job, takeJobs } from './job.ts';
+import { type ResultOptions, waitForResult } from './job-result.ts';
 import {
   ANY,
   COUNT,
@@ -25,41 +31,59 @@ import {
   checkOptions,
   DELAY,
   DURATION,
+  FLAG,
   given,
   NAME,
   oneOf,
   type Rules,
   rule,
   SCHEMA,
+  SIGNAL,
   show,
 } from './options.ts';
 import { encodeValid, type Schema } from './schema.ts';
 import { AutoScope, attemptOf, readTsOf, reserveRecord, type Scope, type TransactionHandle } from './scope.ts';
 
-/** Options of `db.queue`. They are not stored, so all consumers of a queue should use the same ones. */
-export interface QueueOptions<Input = unknown, Output = Input> {
-  /** Validates each value that is enqueued. The schema's output is delivered. */
-  readonly schema?: Schema<Input, Output> | undefined;
-  /** How long after its last renewal the job of a crashed consumer is delivered again. Default: 30 seconds. */
-  readonly leaseMs?: number | undefined;
+/**
+ * Settings that are stored with a job. Those of `enqueue` or `repeat` override those of the producer's `db.queue`. If neither
+ * has one, that of the consumer's `db.queue` applies.
+ */
+export interface JobOptions {
   /** The number of deliveries after which a job that was not acknowledged becomes a dead job. Default: 10. */
   readonly maxAttempts?: number | undefined;
   /** The delay after the first failure. It doubles after each further failure, up to an hour. Default: 1 second. */
   readonly backoffMs?: number | undefined;
+  /** How long an acknowledged job is kept with its result. Default: 0, which deletes it at once. */
+  readonly keepCompletedMs?: number | undefined;
+}
+
+/** Options of `db.queue`. */
+export interface QueueOptions<Input = unknown, Output = Input> extends JobOptions {
+  /** Validates each value that is enqueued. The schema's output is delivered. */
+  readonly schema?: Schema<Input, Output> | undefined;
+  /** How long after its last renewal the job of a crashed consumer is delivered again. It applies to this handle's consumers. Default: 30 seconds. */
+  readonly leaseMs?: number | undefined;
 }
 
 /** Options of {@link Queue.enqueue}. */
-export interface EnqueueOptions {
+export interface EnqueueOptions extends JobOptions {
   /** The time before which the job is not delivered. Default: 0. */
   readonly delayMs?: number | undefined;
   /** While a waiting, delayed or active job has this key, `enqueue` adds nothing and returns the ID of that job. */
   readonly dedupeKey?: string | undefined;
+  /**
+   * Ensures that a run with this value, or a newer one, starts after the call. If the job that has the `dedupeKey` has started, one more
+   * job follows it. Otherwise the value replaces that of the job that has not started. Default: false.
+   */
+  readonly rerun?: boolean | undefined;
+  /** A key, such as a customer's ID, to whose jobs the `group` limit of {@link Queue.setRateLimits} applies. */
+  readonly group?: string | undefined;
   /** A non-negative integer. Due jobs with a higher priority are delivered first. Default: 0. */
   readonly priority?: number | undefined;
 }
 
 /** Options of {@link Queue.repeat}. Pass either `cron` or `everyMs`. */
-export interface RepeatOptions {
+export interface RepeatOptions extends JobOptions {
   /** A cron pattern such as `'30 2 * * *'`. With six fields, the first is the second. */
   readonly cron?: string | undefined;
   /** The IANA time zone of `cron`, such as `'Europe/Oslo'`. Default: 'UTC'. */
@@ -87,10 +111,21 @@ export interface DeadJob<T> {
 }
 
 const PRIORITY = rule((value) => Number.isSafeInteger(value) && (value as number) >= 0, 'a non-negative integer');
-const ENQUEUE: Rules<EnqueueOptions> = { delayMs: DELAY, dedupeKey: NAME, priority: PRIORITY };
-const REPEAT: Rules<RepeatOptions> = { cron: NAME, timezone: NAME, everyMs: DURATION, priority: PRIORITY };
-const LIST: Rules<JobListOptions> = { state: oneOf(...JOB_STATES), limit: COUNT, cursor: ANY };
-const QUEUE: Rules<QueueOptions> = { schema: SCHEMA, leaseMs: DURATION, maxAttempts: COUNT, backoffMs: DELAY };
+const JOB: Rules<JobOptions> = { maxAttempts: COUNT, backoffMs: DELAY, keepCompletedMs: DELAY };
+const ENQUEUE: Rules<EnqueueOptions> = {
+  ...JOB,
+  delayMs: DELAY,
+  dedupeKey: NAME,
+  rerun: FLAG,
+  group: NAME,
+  priority: PRIORITY,
+};
+const REPEAT: Rules<RepeatOptions> = { ...JOB, cron: NAME, timezone: NAME, everyMs: DURATION, priority: PRIORITY };
+const LIST: Rules<JobListOptions> = { state: oneOf(...JOB_STATES, 'completed'), limit: COUNT, cursor: ANY };
+const QUEUE: Rules<QueueOptions> = { ...JOB, schema: SCHEMA, leaseMs: DURATION };
+const RESULT: Rules<ResultOptions> = { timeoutMs: DURATION, pollMs: DURATION, signal: SIGNAL };
+const LIMITS = rule((value) => typeof value === 'object' && value !== null, 'an object');
+const MAX = rule((value) => Number.isSafeInteger(value) && (value as number) > 0, 'a positive integer');
 
 /** A durable queue. Each job is delivered at least once, and to one consumer at a time while its lease lasts. */
 export class Queue<Value = unknown, Input = Value> {
@@ -101,7 +136,7 @@ export class Queue<Value = unknown, Input = Value> {
   static {
     trackWrites(
       Queue.prototype,
-      ['enqueue', 'repeat', 'cancelRepeat', 'take', 'pause', 'resume', 'cancel', 'revive', 'discard'],
+      ['enqueue', 'repeat', 'cancelRepeat', 'take', 'pause', 'resume', 'cancel', 'revive', 'discard', 'setRateLimits'],
       (own) => own.#scope.affected,
     );
   }
@@ -112,7 +147,7 @@ export class Queue<Value = unknown, Input = Value> {
     checkOptions('queue', options, QUEUE);
     this.#scope = scope;
     this.#options = { ...options };
-    this.#store = new JobStore(new QueueRecords(scope.context.layout.queues, name), options);
+    this.#store = new JobStore(new QueueRecords(scope.context.layout, name), options);
   }
 
   /** Returns a view of this queue whose calls are part of `tx`. */
@@ -126,17 +161,64 @@ export class Queue<Value = unknown, Input = Value> {
     checkArity('enqueue', arguments, 2);
     checkOptions('enqueue', options, ENQUEUE);
     const { name, records } = this.#store;
-    const { dedupeKey, priority } = options;
+    const { dedupeKey, priority, group, rerun } = options;
+    if (rerun === true && dedupeKey === undefined)
+      throw new InvalidArgumentError('enqueue: the option rerun needs a dedupeKey');
+    // A consumer could not park a job whose group is not a valid key.
+    if (group !== undefined) records.key('line', group, 0, 0, '0'.repeat(JOB_ID_LENGTH));
+    const identity = { ...this.#settingsOf(options), ...given({ dedupeKey, priority, group }) };
     const record = encodeValid(this.#options.schema, value, () => `the queue ${show(name)}`);
     using _ = reserveRecord(this.#scope, record);
     const delayMs = Math.ceil(options.delayMs ?? 0);
     return await this.#scope.write(
       { operation: 'queue.enqueue', key: [name] },
-      async (attempt) => this.#store.enqueue(attempt, await record, delayMs, given({ dedupeKey, priority })),
+      async (attempt) => this.#store.enqueue(attempt, await record, delayMs, identity, rerun),
       dedupeKey === undefined ? undefined : [records.key('unique', dedupeKey)],
       undefined,
       (read) => this.#store.holderOf(read, dedupeKey),
     );
+  }
+
+  #settingsOf(options: JobOptions): JobSettings {
+    const own = this.#options;
+    const { maxAttempts = own.maxAttempts, backoffMs = own.backoffMs, keepCompletedMs = own.keepCompletedMs } = options;
+    return given({ maxAttempts, backoffMs: backoffMs && Math.ceil(backoffMs), keepCompletedMs });
+  }
+
+  /**
+   * Waits until a job with `keepCompletedMs` has completed, and returns what its handler returned. Rejects with
+   * {@link JobResultError} if the job is dead or no longer exists.
+   */
+  async result<Result = unknown>(id: string, options: ResultOptions = {}): Promise<Result> {
+    checkArity('result', arguments, 2);
+    checkArgument('result', 'the job ID', id, NAME);
+    checkOptions('result', options, RESULT);
+    if (!(this.#scope instanceof AutoScope))
+      throw new InvalidArgumentError('result cannot be part of a transaction; call it after the commit, or use get');
+    return (await waitForResult(this.#scope.context, this.#store, id, () => this.get(id), options)) as Result;
+  }
+
+  /**
+   * Replaces the rate limits of the queue. They are stored, and hold across all processes, each of which may set them at
+   * startup. Every delivery counts, also a retry. `{}` removes them.
+   */
+  async setRateLimits(limits: RateLimits): Promise<void> {
+    checkArity('setRateLimits', arguments, 1);
+    checkArgument('setRateLimits', 'the limits', limits, LIMITS);
+    checkOptions('setRateLimits', limits, { queue: ANY, group: ANY });
+    const own = given({ queue: rateLimitOf('queue', limits.queue), group: rateLimitOf('group', limits.group) });
+    const { name, records } = this.#store;
+    const span = { operation: 'queue.setRateLimits', key: [name] };
+    await this.#scope.write(span, (attempt) => setRateLimits(attempt, records, own), [records.key('limits')]);
+  }
+
+  /** Returns the stored rate limits. */
+  async rateLimits(): Promise<RateLimits> {
+    checkArity('rateLimits', arguments, 0);
+    const { name, records } = this.#store;
+    const span = { operation: 'queue.rateLimits', key: [name] };
+    const { limits } = await this.#scope.read(span, (reader) => records.switches(reader), [records.key('limits')]);
+    return given({ queue: limits?.queue, group: limits?.group });
   }
 
   /**
@@ -147,12 +229,12 @@ export class Queue<Value = unknown, Input = Value> {
     checkArity('repeat', arguments, 3);
     checkArgument('repeat', 'the name', name, NAME);
     const recurrence = recurrenceOf(options);
-    const { priority } = options;
+    const settings = { ...this.#settingsOf(options), ...given({ priority: options.priority }) };
     const store = this.#store;
     const record = encodeValid(this.#options.schema, value, () => `the queue ${show(store.name)}`);
     await this.#scope.write(
       { operation: 'queue.repeat', key: [store.name] },
-      async (attempt) => store.repeat(attempt, name, await record, recurrence, priority),
+      async (attempt) => store.repeat(attempt, name, await record, recurrence, settings),
       [store.records.key('repeat', name)],
     );
   }
@@ -188,7 +270,15 @@ export class Queue<Value = unknown, Input = Value> {
   /** Leases the next job by priority and due time, or returns undefined if none is due. Call its `ack` or `fail`. */
   async take(): Promise<Job<Value> | undefined> {
     checkArity('take', arguments, 0);
-    return (await takeJobs<Value>(this.#scope, this.#store, { limit: 1, fromMs: 0, autoRenew: false })).jobs[0]?.job;
+    for (let fromMs = 0; ;) {
+      const { jobs, resumeMs, waitMs } = await takeJobs<Value>(this.#scope, this.#store, {
+        limit: 1,
+        fromMs,
+        autoRenew: false,
+      });
+      if (jobs.length > 0 || waitMs > 0) return jobs[0]?.job;
+      fromMs = resumeMs;
+    }
   }
 
   /**
@@ -220,7 +310,7 @@ export class Queue<Value = unknown, Input = Value> {
     return this.#scope.write(span, (attempt) => store[action](attempt), [store.records.key('paused')]);
   }
 
-  /** Counts the jobs in each state, in one snapshot. It takes time in proportion to their number. */
+  /** Counts the jobs in each state, in one snapshot. The stores count a large queue, and return only the numbers. */
   async counts(): Promise<JobCounts> {
     checkArity('counts', arguments, 0);
     return this.#read('counts', (reader) => reader.counts());
@@ -240,7 +330,7 @@ export class Queue<Value = unknown, Input = Value> {
     });
   }
 
-  /** Returns the job with this ID, or undefined if it was acknowledged, cancelled or discarded. */
+  /** Returns the job with this ID, or undefined if it was cancelled or discarded, or was acknowledged and is not kept. */
   async get(id: string): Promise<JobInfo<Value> | undefined> {
     checkArity('get', arguments, 1);
     checkArgument('get', 'the job ID', id, NAME);
@@ -292,12 +382,12 @@ export class Queue<Value = unknown, Input = Value> {
     keys?: readonly Uint8Array[],
   ): Promise<T> {
     const { name, records } = this.#store;
-    const core = this.#scope.context.services;
+    const { client } = this.#scope.context;
     return this.#scope.read(
       { operation: `queue.${method}`, key: [name] },
       async (reader) => {
-        using _ = holdHistory(this.#scope.context.client, readTsOf(reader));
-        return await read(new QueueReader(records, reader, core), readTsOf(reader));
+        using _ = holdHistory(client, readTsOf(reader));
+        return await read(new QueueReader(records, reader, client), readTsOf(reader));
       },
       keys,
     );
@@ -331,4 +421,13 @@ function recurrenceOf(options: RepeatOptions): Recurrence {
   throw new InvalidArgumentError(
     `repeat: pass either cron, with an optional timezone, or everyMs, not ${show(options)}`,
   );
+}
+
+function rateLimitOf(name: keyof RateLimits, limit: RateLimit | undefined): RateLimit | undefined {
+  if (limit === undefined) return undefined;
+  checkArgument('setRateLimits', name, limit, LIMITS);
+  checkOptions('setRateLimits', limit, { max: ANY, perMs: ANY });
+  checkArgument('setRateLimits', `${name}.max`, limit.max, MAX);
+  checkArgument('setRateLimits', `${name}.perMs`, limit.perMs, DURATION);
+  return { max: limit.max, perMs: Math.ceil(limit.perMs) };
 }

@@ -19,6 +19,7 @@ const SUBCOMMANDS: Subcommands = {
   balance: async () => (await import('./balance.ts')).balanceCommand(),
   raw: async () => (await import('./raw.ts')).rawCommand(),
   table: async () => (await import('./table.ts')).tableCommand(),
+  queue: async () => (await import('./queue.ts')).queueCommand(),
   trace: async () => (await import('./trace.ts')).traceCommand(),
   watch: async () => (await import('./watch.ts')).watchCommand(),
   unsafe: async () => (await import('./unsafe.ts')).unsafeCommand(),

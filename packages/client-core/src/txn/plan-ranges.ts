@@ -13,6 +13,8 @@ export interface PlanPart {
   /** The number of rows after which the response ends, or 0 for the whole region. */
   readonly pagingSize: number;
   readonly pageBytes?: number;
+  /** The `tp` value of the request. Default: {@link DAG_REQUEST}. */
+  readonly type?: number | undefined;
 }
 
 /** Returns the parts of `ranges` within `[start, end)`. An empty end means unbounded. */

@@ -20,6 +20,8 @@ export interface WalkedPlan {
   /** The ranges to read, in key order. */
   readonly ranges: readonly StoreRange[];
   readonly reverse: boolean;
+  /** The type of a request that is not a plan. */
+  readonly type?: number;
 }
 
 export interface PageSizes {
@@ -43,7 +45,7 @@ export async function* walkPlan(
   pages: PageSizes,
   options: ReadOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const { data, reverse } = plan;
+  const { data, reverse, type } = plan;
   const range = spanOf(plan.ranges);
   if (range === undefined) return;
   let pagingSize = pages.first;
@@ -54,7 +56,7 @@ export async function* walkPlan(
     trim: (part) => spanOf(cutRanges(plan.ranges, part)),
     fetch(part, stop, pageBytes) {
       const ranges = part === range ? plan.ranges : cutRanges(plan.ranges, part);
-      return snapshot.runPlan(data, { ranges, reverse, pagingSize, pageBytes }, options, stop);
+      return snapshot.runPlan(data, { ranges, reverse, pagingSize, pageBytes, type }, options, stop);
     },
   });
   try {

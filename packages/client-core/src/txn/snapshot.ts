@@ -171,7 +171,7 @@ export class Snapshot implements ReadMarks {
   /** For internal use. Runs a coprocessor plan on the first region of `ranges`, or in reverse on the last. */
   async runPlan(
     data: Uint8Array,
-    { ranges, reverse, pagingSize, pageBytes = 0 }: PlanPart,
+    { ranges, reverse, pagingSize, pageBytes = 0, type = DAG_REQUEST }: PlanPart,
     options: ReadOptions,
     stop: AbortSignal | undefined,
   ): Promise<PlanPage> {
@@ -180,7 +180,7 @@ export class Snapshot implements ReadMarks {
     const span = must(spanOf(ranges), 'a range');
     reportRead(keys, span.start);
     const request = (startTs: bigint) => ({
-      tp: DAG_REQUEST,
+      tp: type,
       startTs,
       data,
       pagingSize: this.#context.core.batchSize(pagingSize),

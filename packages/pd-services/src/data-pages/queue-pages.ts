@@ -1,10 +1,17 @@
 /** The console's API for the queues of the key-value API: their counts and jobs, and changes to single jobs. */
 
 import type { Client } from '@tessera/client';
-import { sharedServicesOf } from '@tessera/client/extension';
-
-import type { JobChange, QueueJobs, QueueSummary, Queues } from '@tessera/dashboard/api';
-import { JOB_STATES, JobStore, Layout, namespaces, QueueReader, QueueRecords } from '@tessera/kv-format';
+import type { JobChange, JobState, QueueJobs, QueueSummary, Queues } from '@tessera/dashboard/api';
+import {
+  JOB_STATES,
+  type JobInfo,
+  JobStore,
+  jobTransactionOf,
+  Layout,
+  namespaces,
+  QueueReader,
+  QueueRecords,
+} from '@tessera/kv-format';
 import {
   API,
   HttpError,
@@ -43,11 +50,11 @@ async function listQueues(client: Client): Promise<Queues> {
   let visited = 0;
   for await (const app of namespaces(reader.source)) {
     if (++visited > APPS_MAX) return { queues, isPartial: true };
-    const section = new Layout(app).queues;
-    for await (const name of section.names(reader.source)) {
+    const layout = new Layout(app);
+    for await (const name of layout.queues.names(reader.source)) {
       if (queues.length === QUEUES_MAX) return { queues, isPartial: true };
-      const records = new QueueRecords(section, name);
-      const counts = await new QueueReader(records, reader, sharedServicesOf(client), KEYS_MAX).counts();
+      const records = new QueueRecords(layout, name);
+      const counts = await new QueueReader(records, reader, client, KEYS_MAX).counts();
       // Delayed and active jobs are counted by one scan.
       const scanned = { ...counts, delayed: counts.delayed + counts.active, active: counts.delayed + counts.active };
       const capped = JOB_STATES.filter((state) => scanned[state] >= KEYS_MAX);
@@ -63,13 +70,13 @@ async function listJobs(client: Client, request: RouteRequest): Promise<QueueJob
   const state = JOB_STATES.find((one) => one === wanted);
   if (state !== wanted)
     throw new HttpError(400, `state must be one of ${JOB_STATES.join(', ')}, got ${JSON.stringify(wanted)}`);
-  const reader = new QueueReader(queueParam(request), await readerOf(client), sharedServicesOf(client), KEYS_MAX);
+  const reader = new QueueReader(queueParam(request), await readerOf(client), client, KEYS_MAX);
   const wantedId = request.query.get('job');
   const { jobs, cursor } = wantedId
     ? { jobs: [await reader.get(wantedId)].filter((job) => job !== undefined), cursor: undefined }
     : await reader.list({ state, limit: PAGE_JOBS, cursor: request.query.get('cursor') });
   return {
-    jobs: jobs.map(({ id, state, value, attempts, dueAt, error, stack, cause, failedAt }) => ({
+    jobs: jobs.filter(isListed).map(({ id, state, value, attempts, dueAt, error, stack, cause, failedAt }) => ({
       id,
       state,
       value: shown(value, id === wantedId),
@@ -89,23 +96,17 @@ async function listJobs(client: Client, request: RouteRequest): Promise<QueueJob
   };
 }
 
+function isListed(job: JobInfo<unknown>): job is JobInfo<unknown> & { state: JobState } {
+  return job.state !== 'completed';
+}
+
 async function changeJob(client: Client, request: RouteRequest): Promise<void> {
   const { action, id } = (request.json() ?? {}) as JobChange;
   if (!ACTIONS.includes(action) || typeof id !== 'string') {
     throw new HttpError(400, `the body must have an id and an action, which is one of ${ACTIONS.join(', ')}`);
   }
   const store = new JobStore(queueParam(request));
-  const isFound = await client.transaction((source) => {
-    const { startTs } = source;
-    return store[action](
-      {
-        source,
-        nowMs: sharedServicesOf(client).clock.steadyMs(startTs),
-        calendarMs: sharedServicesOf(client).clock.calendarMs(startTs),
-      },
-      id,
-    );
-  });
+  const isFound = await client.transaction((source) => store[action](jobTransactionOf(client, source), id));
   if (isFound) return;
   const duplicate = action === 'revive' ? ', or another job has its deduplication key' : '';
   throw new HttpError(409, `job ${id} no longer exists, or its state has changed${duplicate}`);
@@ -114,5 +115,5 @@ async function changeJob(client: Client, request: RouteRequest): Promise<void> {
 function queueParam({ query }: RouteRequest): QueueRecords {
   const name = query.get('queue') ?? '';
   if (name === '') throw new HttpError(400, 'the parameter queue is missing; set it to the name of a queue');
-  return new QueueRecords(new Layout(query.get('app') || 'default').queues, name);
+  return new QueueRecords(new Layout(query.get('app') || 'default'), name);
 }
