@@ -166,6 +166,11 @@ section(
       together(f, (tx, id) => f.queue.within(tx).enqueue(id, { dedupeKey: `${id}` })),
     '`queue.take`': ({ queue }) => queue.take(),
     '`queue.take` from an empty queue': ({ db }) => db.queue('empty').take(),
+    '`queue.take` with rate limits, of a job in a group': async ({ queue, only }) => {
+      await queue.setRateLimits({ queue: { max: 9, perMs: 1000 }, group: { max: 1, perMs: 1000 } });
+      await queue.enqueue(0, { group: 'a', priority: 1 });
+      await only(() => queue.take());
+    },
     '`queue.consume` of N jobs, one at a time': async ({ queue, n, only }) => {
       await only(async () => {
         const { promise, resolve } = Promise.withResolvers<void>();

@@ -238,6 +238,12 @@ export const BREAKS: readonly Break[] = [
     findings: [],
   },
   {
+    change:
+      "The `maxAttempts` and `backoffMs` of a producer's queue are stored with its jobs, and override the consumer's.",
+    upgrade: 'Remove them from a producer whose consumers should decide.',
+    findings: [],
+  },
+  {
     change: 'A store does not start with an invalid value, or with `security.cert-allowed-san` but no TLS.',
     upgrade: 'Run it with `--config-check`, and correct or remove the key.',
     findings: [],

@@ -35,6 +35,7 @@ export const EXPECTED: Readonly<Record<string, string>> = {
   'kv-collections.ts': "ValidationError\n[ 'grace' ] 30",
   'kv-lock.ts': 'undefined',
   'kv-queue.ts': 'welcome, ada@example.com',
+  'kv-webhooks.ts': 'acme #1,acme #3,globex #2',
   'kv-adapters.ts': 'hello Mars',
   'embedded.ts': 'visits: 1',
   'embedded-backup.ts': 'London',
