@@ -11,6 +11,8 @@ import { budgetBytesOf, type MemoryPlan, PENDING_GROWTH } from './memory-plan.ts
 const COPROCESSOR_BYTES_MAX = 512 * MIB;
 /** Pending writes leave this part of a guest's headroom to the work that completes them. */
 const DRAIN_SHARE = 1 / 2;
+/** Writes reuse a sample of the resident memory for this long. It takes 15 us, and they need it for every 8 KiB. */
+const RESIDENT_SAMPLE_MS = 2;
 
 export interface StoreMemory {
   readonly budget: MemoryBudget;
@@ -91,7 +93,7 @@ export function openStoreMemory(env: Env, plan: MemoryPlan | undefined, online: 
 }
 
 /** Both shares wait for the memory of requests, which is granted one request at a time when nothing else is free. */
-function writeMemory({ memory }: Env, plan: MemoryPlan | undefined, budget: MemoryBudget): WriteMemory {
+function writeMemory({ clock, memory }: Env, plan: MemoryPlan | undefined, budget: MemoryBudget): WriteMemory {
   const open = (name: string, part: number): MemoryShare => {
     // The memory of the application is withheld from the budget. However much that is, writes keep a part of their shares.
     const budgetedBytes = (): number => Math.max(budget.availableBytes, budget.commonBytes / 4) * part;
@@ -99,7 +101,12 @@ function writeMemory({ memory }: Env, plan: MemoryPlan | undefined, budget: Memo
       return budget.share(name, { capBytes: budgetedBytes, isLasting: true });
     }
     const fullBytes = plan.processBytes - (plan.processBytes - plan.highWaterBytes) * DRAIN_SHARE;
-    const capBytes = (): number => Math.max(budgetedBytes(), (fullBytes - memory.usedBytes()) / PENDING_GROWTH);
+    let [residentBytes, sampledMs] = [0, Number.NEGATIVE_INFINITY];
+    const capBytes = (): number => {
+      const nowMs = clock.monotonicMs();
+      if (nowMs - sampledMs >= RESIDENT_SAMPLE_MS) [residentBytes, sampledMs] = [memory.usedBytes(), nowMs];
+      return Math.max(budgetedBytes(), (fullBytes - residentBytes) / PENDING_GROWTH);
+    };
     return budget.share(name, { capBytes, isLasting: true, isExternal: true });
   };
   return { arguments: open('pending writes', 3 / 4), transactions: open('transactions', 1 / 4) };
