@@ -6,7 +6,7 @@
  * operation rejects only when those in flight have finished, so that nothing happens after the error is reported.
  */
 
-import { compareBytes, type KeySpan } from '@tessera/base';
+import { compareBytes, isBeforeEnd, type KeySpan } from '@tessera/base';
 import { ClientError, UndeterminedError } from '../common/errors.ts';
 import type { KeySpace } from '../common/key-space.ts';
 import { addUnanswered, unansweredOf } from '../common/unanswered.ts';
@@ -143,20 +143,23 @@ async function cutKeys<Item>(
   measure: Measure<Item>,
   limits: OperationLimits,
 ): Promise<Piece<Item>[]> {
-  const placed = items.map((item) => ({ item, key: keys.regionKey(measure.key(item)) }));
   // In key order, one PD request also fetches the regions of the following keys.
-  placed.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
+  const sorted = items.toSorted((a, b) => compareBytes(measure.key(a), measure.key(b)));
   const pieces: Piece<Item>[] = [];
   let region: CachedRegion | undefined;
+  /** The end of `region` as a store key, which saves encoding every key. */
+  let end = keys.end;
   let batch: Item[] = [];
   let bytes = 0;
-  for (const { item, key } of placed) {
+  for (const item of sorted) {
+    const key = measure.key(item);
     const sizeBytes = measure.sizeBytes(item);
-    const moved = region === undefined || !region.contains(key);
+    const moved = region === undefined || !isBeforeEnd(key, end);
     if (moved || batch.length === BATCH_KEYS || (batch.length > 0 && bytes + sizeBytes > BATCH_BYTES)) {
       if (moved) {
-        const place = { key, ahead: '' };
+        const place = { key: keys.regionKey(key), ahead: '' };
         region = router.map.region(place) ?? (await router.locate(place, what, limits, limits.budget));
+        end = keys.endOf(region.end);
       } else (pieces.at(-1) as Piece<Item>).isFull = true;
       batch = [];
       bytes = 0;
