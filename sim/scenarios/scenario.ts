@@ -19,6 +19,7 @@ export type LoadName =
   | 'logs'
   | 'serializable'
   | 'tables'
+  | 'constraints'
   /** The key-value API and the client's bulk calls (`app/`). */
   | 'application'
   /** Caches of raw keys that watches keep up to date, without transactions. */

@@ -21,13 +21,17 @@ const INT_MAX = Number.MAX_SAFE_INTEGER;
 const DURATION_MAX = (838 * 3600 + 59 * 60 + 59) * 1000;
 const same = (value: SqlValue): SqlValue => value;
 
-const INT: Kind = { type: 'int', values: [-INT_MAX, -256, -1, 0, 1, 2, 254, 255, 256, 65_535, INT_MAX], toSql: BigInt };
+export const INT: Kind = {
+  type: 'int',
+  values: [-INT_MAX, -256, -1, 0, 1, 2, 254, 255, 256, 65_535, INT_MAX],
+  toSql: BigInt,
+};
 const BIGINT: Kind = {
   type: 'bigint',
   values: [-(2n ** 63n), 1n - 2n ** 63n, -1n, 0n, 1n, 255n, 256n, 2n ** 56n - 1n, 2n ** 63n - 2n, 2n ** 63n - 1n],
   toSql: same,
 };
-const KINDS: readonly Kind[] = [
+export const KINDS: readonly Kind[] = [
   INT,
   BIGINT,
   {
@@ -70,9 +74,9 @@ const KINDS: readonly Kind[] = [
 
 /** The column that updates increment. Its values are small, so that it cannot overflow. */
 export const COUNTER = 'n';
-const SMALL_INT: Kind = { type: 'int', values: [-1, 0, 1, 127], toSql: BigInt };
+export const SMALL_INT: Kind = { type: 'int', values: [-1, 0, 1, 127], toSql: BigInt };
 /** The TTL column. Its times are far from the simulated clock, so a row has either always or never expired. */
-const EXPIRY: Kind = {
+export const EXPIRY: Kind = {
   type: 'datetime',
   values: [0, 7e12, 7e12 + 1, 8e12].map((ms) => new Date(ms)),
   toSql: (value: Date) => BigInt(value.getTime()),

@@ -27,6 +27,14 @@ export const TABLE_SCENARIOS = {
     about: 'tables on three stores, with partitions and leader changes, compared with SQLite',
     stores: [3, 3],
   },
+  constraints: {
+    ...TABLES,
+    about: 'drawn checks, references and exclusions under concurrent writers, compared with SQLite',
+    load: 'constraints',
+    stores: [1, 3],
+    callEveryMs: 15,
+    memtableKib: [128, 512],
+  },
   serializable: {
     ...TABLES,
     about: 'serializable transactions over keys, ranges and table queries, checked for dependency cycles',

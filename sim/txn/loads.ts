@@ -3,6 +3,7 @@
 import { must } from '@tessera/base';
 import type { StoreConfig } from '@tessera/store';
 import type { LoadName } from '../scenarios/scenario.ts';
+import { ConstraintLoad } from '../tables/constraint-load.ts';
 import { Tables } from '../tables/tables.ts';
 import type { SharedPlace } from '../world/shared-place.ts';
 import { Bank } from './bank.ts';
@@ -51,6 +52,8 @@ export function createLoad(name: LoadName, { fleet, calm, mishaps, config, seed,
       return new Ledger(options);
     case 'tables':
       return new Tables(options, seed);
+    case 'constraints':
+      return new ConstraintLoad(options, seed);
     case 'serializable':
       return new Serializable(options);
     case 'modes':

@@ -20,6 +20,7 @@ export const EXPECTED: Readonly<Record<string, string>> = {
   'shared-locks.ts': 'order for Ada',
   'snapshots.ts': 'sun\nrain',
   'custom-indexes.ts': '1 ada@example.com',
+  'constraints.ts': 'noOverdraft\nguest\nroomIsFree\n0',
   'tenants.ts': 'insert acme\n1\n1 1',
   'tables.ts': [
     '1815 Emma\n1817 Persuasion\n2',

@@ -7,8 +7,8 @@
 const OPAQUE = new Set(['Client', 'Transaction', 'Env', 'ConnectOptions']);
 /** Aliases that their modules do not export. The compiler writes out their definitions where it must name them. */
 const INLINED = new Set(
-  `Average ColumnFilters ColumnPatch ColumnsOf Comparisons Equality Increment Leading Like NullableName OptionalName
-  PlainType PlainValue RowWithout Sum`.split(/\s+/),
+  `Average ColumnChecks ColumnFilters ColumnPatch ColumnsOf Comparisons Equality Increment Leading Like NullableName
+  OptionalName OrderOperator PlainType PlainValue RowWithout Sum`.split(/\s+/),
 );
 /** The types of the standard library that have no value in `globalThis`. */
 const STANDARD = new Set(

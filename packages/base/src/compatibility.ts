@@ -98,4 +98,6 @@ export const SINCE = {
   announcedReleases: '0.11.0',
   /** Every data step of a migration has an id that the developer has chosen. */
   requiredIds: '0.11.0',
+  /** A table can have checks, references and exclusions. */
+  constraints: '0.11.0',
 } as const;

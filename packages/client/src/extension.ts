@@ -266,6 +266,11 @@ export async function tablesIn(client: Client, prefix: string, options?: CallOpt
   });
 }
 
+/** Drops the tables whose names have this prefix. */
+export async function dropTablesIn(client: Client, prefix: string): Promise<void> {
+  await (await import('@tessera/tables/table')).dropTables(internalClientOf(client), txnOf(client), prefix);
+}
+
 /** Lists the migrations of the tables whose names have this prefix. */
 export async function migrationsIn(client: Client, prefix: string): Promise<MigrationInfo[]> {
   return await (await import('@tessera/tables/migrate')).listMigrations(
@@ -276,11 +281,12 @@ export async function migrationsIn(client: Client, prefix: string): Promise<Migr
 }
 
 /** Creates a table as `table.describe()` has described it, unless it exists. */
-export async function createWithDefaults(
+export async function createDescribed(
   client: Client,
-  { definition, defaults = {} }: Pick<TableInfo, 'definition' | 'defaults'>,
+  description: Pick<TableInfo, 'definition' | 'defaults' | 'constraints'>,
 ): Promise<void> {
-  await (await import('@tessera/tables/stored-defaults')).createWithDefaults(client, definition, defaults);
+  const { createDescribed: create } = await import('@tessera/tables/stored-defaults');
+  await create(internalClientOf(client), txnOf(client), description);
 }
 
 /** Returns a function that throws InvalidArgumentError for a row that a table with this definition would reject. */

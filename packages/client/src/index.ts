@@ -41,6 +41,7 @@ export type {
   WriteOptions,
 } from '@tessera/client-core';
 export * from '@tessera/client-core/errors';
+export { type Schema, type SchemaIssue, type SchemaResult, ValidationError } from '@tessera/client-core/schema';
 export * from '@tessera/client-core/txn-errors';
 export type {
   AddIndexOptions,
@@ -84,12 +85,18 @@ export type {
 export {
   type Addition,
   type AnyDefinition,
+  type Check,
   type Collation,
   type ColumnName,
+  type ColumnRef,
   type Columns,
   type ColumnType,
   type Combination,
   type Comparison,
+  ConstraintError,
+  type ConstraintInfo,
+  type ConstraintRule,
+  type ConstraintViolation,
   DuplicateRowError,
   defineTable,
   type Filter,
@@ -103,6 +110,7 @@ export {
   type KeyPrefix,
   MigrationError,
   type NewRow,
+  type OnDelete,
   type Operators,
   op,
   type Patch,
@@ -110,8 +118,11 @@ export {
   QueryTooLargeError,
   type Row,
   type Shape as TableShape,
+  type StoredCondition,
   TableChangedError,
   type TableDefinition,
+  type TableExclusion,
+  type TableReference,
   type TableTtl,
   type TextColumn,
   textColumn,

@@ -24,6 +24,7 @@ import type { Value } from './value.ts';
 
 export { DECIMALS, REALS } from './arithmetic.ts';
 export { ByteSink } from './byte-sink.ts';
+export { collationOf } from './collation.ts';
 export { Decimal } from './decimal.ts';
 export { parseDecimal, shownText } from './decimal-conversion.ts';
 export { Duration } from './duration.ts';

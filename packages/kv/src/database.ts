@@ -24,6 +24,7 @@ import {
 import {
   adoptTablesInto,
   deleteRangeAfter,
+  dropTablesIn,
   migrateIn,
   migrationsIn,
   strayCall,
@@ -395,8 +396,7 @@ export class Database extends Entries implements AsyncDisposable {
       throw new InvalidArgumentError('deleteApp: the database was opened without the option app');
     }
     const dropTables = async (client: Client): Promise<void> => {
-      const tables = await this.tables();
-      await Promise.all(tables.map(async (table) => (await client.table(this.#tablePrefix + table.name)).drop()));
+      await dropTablesIn(client, this.#tablePrefix);
       // These definitions are not listed, because they are malformed or have the ID of another namespace's table.
       await client.transaction(async (txn) => {
         for await (const { key } of txn.scan({ prefix: definitionsPrefix(name), keyOnly: true })) await txn.delete(key);

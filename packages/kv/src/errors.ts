@@ -3,6 +3,8 @@ import { ClientError } from '@tessera/client';
 import type { KeyPart } from '@tessera/kv-format';
 import { ANY, checkArgument, checkOptions, DELAY, FLAG, NAME, type Rules, show } from './options.ts';
 
+export { type SchemaIssue, ValidationError } from '@tessera/client';
+
 /** `insert` was called for a key that already has a value. */
 export class KeyExistsError extends ClientError {
   override name = 'KeyExistsError';
@@ -11,26 +13,6 @@ export class KeyExistsError extends ClientError {
   constructor(key: readonly KeyPart[]) {
     super('Client:KeyExists', `the key ${show(key)} already exists; use set to replace its value`);
     this.key = key;
-  }
-}
-
-/** One reason why a schema rejected a value. */
-export interface SchemaIssue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
-}
-
-/** The schema of a collection or queue rejected a value. Nothing was written. */
-export class ValidationError extends ClientError {
-  override name = 'ValidationError';
-  readonly issues: readonly SchemaIssue[];
-  constructor(subject: string, issues: readonly SchemaIssue[]) {
-    const reasons = issues.map(({ message, path = [] }) => {
-      const names = Array.from(path, (step) => String(typeof step === 'object' ? step.key : step));
-      return names.length === 0 ? message : `${names.join('.')}: ${message}`;
-    });
-    super('Client:Validation', `the value for ${subject} does not match the schema: ${reasons.join('; ')}`);
-    this.issues = issues;
   }
 }
 

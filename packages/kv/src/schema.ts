@@ -1,28 +1,9 @@
-/** Validation with any library that implements Standard Schema (https://standardschema.dev). */
+/** Encodes the values that a Standard Schema has validated. */
 
-import { isInCallbackOf, outsideCallbacks, runCallback } from '@tessera/client/extension';
+import { type Schema, validated } from '@tessera/client-core/schema';
 import { encodeValue } from '@tessera/kv-format';
-import { type SchemaIssue, ValidationError } from './errors.ts';
 
-/** The result of a validation: either the parsed value or the issues. */
-export type SchemaResult<Output> =
-  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] };
-
-/** A validator that implements version 1 of Standard Schema, such as a schema of Zod, Valibot or ArkType. */
-export interface Schema<Input = unknown, Output = Input> {
-  readonly '~standard': {
-    readonly version: 1;
-    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
-    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
-  };
-}
-
-const VALIDATION = {};
-
-/** Whether the current call comes from a schema that is validating a value. */
-export function isValidating(): boolean {
-  return isInCallbackOf(VALIDATION);
-}
+export { isValidating, type Schema, type SchemaResult } from '@tessera/client-core/schema';
 
 /**
  * Validates `value` and encodes the schema's output. Unless the schema is asynchronous, this is done on return, so
@@ -34,15 +15,8 @@ export function encodeValid(
   subject: () => string,
 ): Uint8Array | Promise<Uint8Array> {
   if (schema === undefined) return encodeValue(value);
-  const encode = (result: SchemaResult<unknown>): Uint8Array => {
-    if (result.issues !== undefined) throw new ValidationError(subject(), result.issues);
-    return encodeValue(result.value);
-  };
-  // A schema that reads the database has no access to the transaction.
-  const result = outsideCallbacks(() => runCallback(VALIDATION, () => schema['~standard'].validate(value)));
-  if (!('then' in result)) return encode(result);
-  const record = result.then(encode);
+  const record = validated(schema, value, subject, (output) => encodeValue(output));
   // The caller awaits it later, inside its transaction.
-  record.catch(() => {});
+  if (record instanceof Promise) record.catch(() => {});
   return record;
 }

@@ -16,10 +16,13 @@ export {
   type Key,
   type KeyPrefix,
   type NewRow,
+  type OnDelete,
   type PrimaryKey,
   type Row,
   type Shape,
   type TableDefinition,
+  type TableExclusion,
+  type TableReference,
   type TableTtl,
   type TextColumn,
   textColumn,
@@ -27,6 +30,8 @@ export {
 } from './definition/definition.ts';
 export {
   type Addition,
+  type Check,
+  type ColumnRef,
   type Combination,
   type Comparison,
   type Filter,
@@ -35,8 +40,15 @@ export {
   type Patch,
 } from './definition/filter.ts';
 export type { PlainRow } from './definition/layout.ts';
-export { DuplicateRowError, MigrationError, QueryTooLargeError, TableChangedError } from './definition/table-errors.ts';
-export type { IndexInfo, TableInfo } from './definition/table-info.ts';
+export type { ConstraintRule, StoredCondition } from './definition/stored-table.ts';
+export {
+  ConstraintError,
+  DuplicateRowError,
+  MigrationError,
+  QueryTooLargeError,
+  TableChangedError,
+} from './definition/table-errors.ts';
+export type { ConstraintInfo, IndexInfo, TableInfo } from './definition/table-info.ts';
 export { metadataKey } from './definition/table-keys.ts';
 export type { Returned, Returning, TableWriteOptions, UpsertOptions } from './definition/table-options.ts';
 export type { EntryWalk } from './migration/entry-batches.ts';
@@ -56,5 +68,5 @@ export type {
 export type { Aggregate, Aggregates, GroupRow, NumericName, Result, Results } from './query/aggregate.ts';
 export type { Direction, JoinColumns, PageOptions, Query, QueryPlan, RowPage, Selection } from './query/query.ts';
 export type { IndexBuild } from './schema/index-build.ts';
-export type { TableCheck, TableCheckOptions, TableProblem } from './schema/table-check.ts';
+export type { ConstraintViolation, TableCheck, TableCheckOptions, TableProblem } from './schema/table-check.ts';
 export type { RowChange, TableChange, TableWatch, TableWatchOptions } from './table-watch.ts';

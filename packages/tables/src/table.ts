@@ -53,6 +53,7 @@ import {
 import { Query } from './query/query.ts';
 import { RowChanges } from './query/query-order.ts';
 import { changedRows, changeOf } from './query/query-write.ts';
+import { validateConstraints } from './schema/constraint-build.ts';
 import { dropTable } from './schema/destroy-table.ts';
 import { beginBuild, buildIndexes, type IndexBuild } from './schema/index-build.ts';
 import { dropIndex, warnOfRepeatedDrop } from './schema/index-drop.ts';
@@ -431,13 +432,13 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
   }
 
   /**
-   * Verifies that the committed rows and indexes agree, and repairs the indexes if `repair` is set. It reads the whole
+   * Verifies that the committed rows satisfy the constraints and agree with the indexes, and repairs the indexes if `repair` is set. It reads the whole
    * table in transactions of its own, and is safe while other clients write.
    */
   async check(options: TableCheckOptions = {}): Promise<TableCheck> {
     checkCall('check', arguments, 0);
     this.#guard('check');
-    return checkTable(this.#context.client, this.#context.live.name, options);
+    return checkTable(this.#context, options);
   }
 
   /** Renames a column. Definitions with the former name keep working. Returns false if it was already renamed. */
@@ -570,13 +571,24 @@ export async function openTable(
       return new Table({ client, txn, ids, live: new LiveTable(client, txn, stored) });
     }
     const { table: stored, wanted } = await openStored(client, tableOf(definition), limits);
-    const live = new LiveTable(client, txn, stored, { table: wanted, defaults: definition.defaults });
+    await validateConstraints(client, txn, stored, wanted.constraints?.map(({ name }) => name) ?? [], limits);
+    const live = new LiveTable(client, txn, stored, {
+      table: wanted,
+      defaults: definition.defaults,
+      schema: definition.schema,
+    });
     await live.refresh(limits);
     const context = { client, txn, ids, live };
     if (stored.ttl !== undefined) await startSweeper(context);
     const names = wanted.indexes.map(({ name }) => name);
     return new Table(context, buildIndexes(context, await beginBuild(context, stored, names), names));
   });
+}
+
+/** Drops all tables whose names have this prefix, whichever of them reference each other. */
+export async function dropTables(client: TableClient, txn: TxnContext, prefix: string): Promise<void> {
+  const tables = await storedTables(client, {}, prefix);
+  await Promise.all(tables.map(({ name }) => dropTable(client, txn, name, true)));
 }
 
 /** See `client.tables`. */

@@ -32,7 +32,7 @@ export function tableCommand(): Command {
     .addOption(appOption('tables'));
   const add = (name: string, description: string): Command => table.command(name).description(description);
   add('list', 'list the tables').action((_, command: Command) => run(command, listTables));
-  add('describe', 'print the columns of a table with their stored defaults, and the state of its indexes')
+  add('describe', 'print the columns of a table with their stored defaults, its indexes and its constraints')
     .argument('<table>', 'name of the table')
     .action((name: string, _, command: Command) =>
       run(command, async (client, options) => {
@@ -73,7 +73,7 @@ export function tableCommand(): Command {
     );
   add(
     'check',
-    'verify that rows and secondary indexes agree and that unique constraints hold; it is safe while applications ' +
+    'verify that rows and secondary indexes agree and that all constraints hold; it is safe while applications ' +
       'write, and the exit code is 1 if a problem remains',
   )
     .argument('[tables...]', 'names of the tables (default: all tables)')
@@ -142,7 +142,7 @@ function printableInfo(info: TableInfo): TableInfo {
   return info.defaults === undefined ? info : { ...info, defaults: jsonRow(info.defaults, info.definition.columns) };
 }
 
-function describeTable({ definition, defaults = {}, indexes }: TableInfo): string {
+function describeTable({ definition, defaults = {}, indexes, constraints = [] }: TableInfo): string {
   const { columns, primaryKey, generated = {}, ttl } = definition;
   const columnRows = Object.entries(columns).map(([name, type]) => {
     const notes = [
@@ -159,10 +159,12 @@ function describeTable({ definition, defaults = {}, indexes }: TableInfo): strin
     unique ? 'yes' : 'no',
     error === undefined ? state : `${state}: ${error}`,
   ]);
-  const columnList = formatTable(['COLUMN', 'TYPE', 'NOTES'], columnRows);
-  return indexes.length === 0
-    ? columnList
-    : `${columnList}\n\n${formatTable(['INDEX', 'COLUMNS', 'UNIQUE', 'STATE'], indexRows)}`;
+  const constraintRows = constraints.map(({ name, rule, description, state }) => [name, rule.kind, description, state]);
+  return [
+    formatTable(['COLUMN', 'TYPE', 'NOTES'], columnRows),
+    ...(indexes.length === 0 ? [] : [formatTable(['INDEX', 'COLUMNS', 'UNIQUE', 'STATE'], indexRows)]),
+    ...(constraints.length === 0 ? [] : [formatTable(['CONSTRAINT', 'KIND', 'RULE', 'STATE'], constraintRows)]),
+  ].join('\n\n');
 }
 
 async function printRows(client: Client, name: string, options: TableOptions): Promise<void> {
@@ -205,23 +207,31 @@ async function checkTables(
     results.push(result);
     if (!isJson(options)) for (const line of describe(result)) print(visible(line));
   }
-  if (isJson(options)) print(json(results.map((result) => ({ ...result, problems: result.problems.map(printable) }))));
+  if (isJson(options)) print(json(results.map(printableCheck)));
   else if (results.length === 0) print('There are no tables.');
   const failed = results.filter(({ ok }) => !ok);
   if (failed.length === 0) return;
   await client.drain();
-  const advice = failed.some(({ found }) => found.duplicate > 0)
-    ? 'update or delete one row of each duplicate, then run the command with --repair'
-    : 'run the command with --repair';
+  const needsRepair = failed.some(
+    ({ found, repaired }) => Object.values(found).reduce((sum, count) => sum + count) > repaired,
+  );
+  const advice = [
+    failed.some(({ violated }) => violated > 0) && 'update or delete the rows that violate a constraint',
+    failed.some(({ found }) => found.duplicate > 0) && 'update or delete one row of each duplicate',
+    needsRepair && 'run the command with --repair',
+  ]
+    .filter(Boolean)
+    .join(', then ');
   throw new TesseraError(
     'CLI:TableCheck',
     `inconsistent tables: ${failed.map(({ table }) => table).join(', ')}; ${advice}`,
   );
 }
 
-function describe({ table, rows, entries, found, repaired, problems, incompleteIndexes }: TableCheck): string[] {
-  const counts = Object.entries(found).filter(([, count]) => count > 0);
-  const unlisted = counts.reduce((sum, [, count]) => sum + count, 0) - problems.length;
+function describe(result: TableCheck): string[] {
+  const { table, rows, entries, found, repaired, problems, incompleteIndexes, violated, violations } = result;
+  const counts = Object.entries({ ...found, violated }).filter(([, count]) => count > 0);
+  const unlisted = counts.reduce((sum, [, count]) => sum + count, 0) - problems.length - violations.length;
   const summary = `${counts.map(([kind, count]) => `${count} ${kind}`).join(', ')}; ${repaired} repaired`;
   return [
     `${table}: ${plural(rows, 'row')}, ${plural(entries, 'index entry', 'index entries')}: ${counts.length === 0 ? 'ok' : summary}`,
@@ -229,15 +239,24 @@ function describe({ table, rows, entries, found, repaired, problems, incompleteI
       const subject = problem.rows.map((row) => JSON.stringify(row)).join(' and ') || `entry ${problem.entry}`;
       return `  ${problem.kind} in index ${problem.index}: ${subject}${problem.repaired ? ' (repaired)' : ''}`;
     }),
+    ...violations.map(({ message }) => `  ${message}`),
     ...(unlisted > 0 ? [`  ${plural(unlisted, 'more problem is', 'more problems are')} not listed`] : []),
     ...incompleteIndexes.map((name) => `  index ${name} is not built yet; opening the table resumes its build`),
   ];
 }
 
-/** JSON has neither 64-bit integers nor bytes. */
+function printableCheck(result: TableCheck): TableCheck {
+  const violations = result.violations.map((violation) => ({ ...violation, key: printableRow(violation.key) }));
+  return { ...result, problems: result.problems.map(printable), violations };
+}
+
 function printable(problem: TableProblem): TableProblem {
+  return { ...problem, rows: problem.rows.map(printableRow) };
+}
+
+/** JSON has neither 64-bit integers nor bytes. */
+function printableRow(row: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const convert = (value: unknown): unknown =>
     value instanceof Uint8Array ? toHex(value) : typeof value === 'bigint' ? String(value) : value;
-  const rows = problem.rows.map((row) => Object.entries(row).map(([name, value]) => [name, convert(value)]));
-  return { ...problem, rows: rows.map((entries) => Object.fromEntries(entries)) };
+  return Object.fromEntries(Object.entries(row).map(([name, value]) => [name, convert(value)]));
 }

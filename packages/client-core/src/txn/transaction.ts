@@ -8,7 +8,7 @@
  * nor rolled back keeps its locks until its client is closed.
  */
 
-import { copyBytes, latin1 } from '@tessera/base';
+import { copyBytes, EMPTY_BYTES, latin1 } from '@tessera/base';
 import { outsideCallbacks } from '../common/callback-guard.ts';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
 import { type FindWrite, Latch, Latches } from '../common/latches.ts';
@@ -84,6 +84,8 @@ export class Transaction {
   readonly #hold: Disposable;
   /** Present if the transaction is serializable. */
   readonly #reads: ReadSet<RepeatableQuery> | undefined;
+  /** What the commit validates: all reads of a serializable transaction, and otherwise those of {@link validatedView}. */
+  #validated: ReadSet<RepeatableQuery> | undefined;
   readonly #buffer: WriteBuffer;
   readonly #heartbeat: Heartbeat;
   readonly #locks: PessimisticLocks;
@@ -124,7 +126,7 @@ export class Transaction {
     this.#extra = transactionExtraOf(options);
     const { isolation = 'serializable', maxTxnBytes: maxBytes = DEFAULT_MAX_BYTES } = options;
     const reads = isolation === 'serializable' ? new ReadSet<RepeatableQuery>() : undefined;
-    this.#reads = reads;
+    this.#validated = this.#reads = reads;
     this.#snapshot = new Snapshot(context, startTs, this.#extra, readingOf(options), {
       isHeld: true,
       reads,
@@ -151,14 +153,19 @@ export class Transaction {
     this.#buffer.memory?.fit(this.#buffer.sizeBytes + bytes);
   }
 
+  /** @internal Throws TxnTooLargeError unless writes of this size would fit. */
+  checkRoom(bytes: number): void {
+    this.#buffer.checkSize(this.#buffer.sizeBytes + bytes);
+  }
+
   /** @internal Frees the writes of a transaction that has been rolled back. */
   discardWrites(): void {
     this.#buffer.clear();
   }
 
-  /** @internal What the transaction has written, locked and, if it is serializable, read. */
+  /** @internal What the transaction has written, locked, and read for its commit to validate. */
   get accesses(): { writes: WriteBuffer; locks: ReadonlyMap<string, HeldLock>; reads: ReadSet | undefined } {
-    return { writes: this.#buffer, locks: this.#locks.held, reads: this.#reads };
+    return { writes: this.#buffer, locks: this.#locks.held, reads: this.#validated };
   }
 
   // The callback
@@ -315,10 +322,20 @@ export class Transaction {
     const { keys } = this.#context;
     const buffer = this.#buffer;
     // The queries that a validation may repeat keep their views alive.
-    this.#reads?.reserve(buffer.historyBytes);
+    this.#validated?.reserve(buffer.historyBytes);
     buffer.historyBytes = 0;
     const writes = buffer.touches(rangeOf(keys, range)) ? new PendingWrites(buffer, keys) : undefined;
     return { snapshot: this.#snapshot, writes, reads: this.#reads, options: this.#limited({}) };
+  }
+
+  /**
+   * @internal Returns a view of all keys whose reads the commit validates, under any isolation level. If one of them has
+   * changed, `query` decides whether that is a conflict.
+   */
+  validatedView(query: RepeatableQuery | undefined): ReadView {
+    const reads = (this.#validated ??= new ReadSet());
+    const view = this.readView({ start: EMPTY_BYTES, end: EMPTY_BYTES });
+    return { ...view, reads, snapshot: this.#snapshot.recordedBy(query === undefined ? reads : reads.of(query)) };
   }
 
   /** @internal Returns the current writes in a range of the application's keys, in key order. */
@@ -543,7 +560,7 @@ export class Transaction {
     const { held } = this.#locks;
     const mutations = mutationsOf(this.#buffer, held);
     const primary = this.#locks.primary ?? (mutations.find(leavesLock) ?? mutations[0])?.key;
-    const reads = this.#reads;
+    const reads = this.#validated;
     // Locking reads see newer data than the snapshot, so a serializable transaction validates even if it wrote nothing.
     if (
       primary === undefined ||

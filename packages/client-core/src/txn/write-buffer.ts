@@ -164,11 +164,15 @@ export class WriteBuffer {
     return entryBytes - (before === undefined ? 0 : before.key.length + (before.value?.length ?? 0));
   }
 
+  /** Throws TxnTooLargeError if the buffer may not have this size. */
+  checkSize(sizeBytes: number): void {
+    if (sizeBytes <= this.#maxBytes) return;
+    const text = `the transaction exceeds the maximum size of ${this.#maxBytes} bytes; split it or raise maxTxnBytes`;
+    throw new TxnTooLargeError(text, { sizeBytes, limit: this.#maxBytes });
+  }
+
   #resize(sizeBytes: number): void {
-    if (sizeBytes > this.#maxBytes) {
-      const text = `the transaction exceeds the maximum size of ${this.#maxBytes} bytes; split it or raise maxTxnBytes`;
-      throw new TxnTooLargeError(text, { sizeBytes, limit: this.#maxBytes });
-    }
+    this.checkSize(sizeBytes);
     this.memory?.fit(sizeBytes);
     this.#sizeBytes = sizeBytes;
   }

@@ -20,6 +20,7 @@ import {
   tableBlockOf,
   tablePrefix,
 } from '@tessera/codec';
+import { checkDependencies } from '../definition/stored-constraint.ts';
 import type { IndexState, StoredIndex, StoredTable } from '../definition/stored-table.ts';
 import { TableChangedError } from '../definition/table-errors.ts';
 import { metadataKey, NO_WRITER, rangeOfPrefix, rowPrefix, writerKey } from '../definition/table-keys.ts';
@@ -66,11 +67,23 @@ export async function createStored(txn: Transaction, wanted: StoredTable): Promi
  * made required. They reject a table whose primary key names an unknown column, and their error shows this name.
  */
 const OLD_CLIENT_FENCE = `(a migration of this table needs Tessera ${SINCE.migrations} or later: upgrade this client)`;
+/** Releases before `SINCE.constraints` would ignore constraints, and are kept out in the same way. */
+const CONSTRAINT_FENCE = `(the constraints of this table need Tessera ${SINCE.constraints} or later: upgrade this client)`;
 
+/** Rejects with InvalidArgumentError if the definition lacks something that one of its constraints needs. */
 export async function writeStored(txn: Transaction, table: StoredTable): Promise<void> {
-  const isFenced =
-    table.rewrite !== undefined || table.columns.some((one) => one.wasNullable ?? one.default !== undefined);
-  const primaryKey = isFenced ? [...table.primaryKey, OLD_CLIENT_FENCE] : table.primaryKey;
+  checkDependencies(table);
+  await putStored(txn, table);
+}
+
+function fenceOf({ constraints, referencedBy, rewrite, columns }: StoredTable): string[] {
+  if (constraints !== undefined || referencedBy !== undefined) return [CONSTRAINT_FENCE];
+  const isMigrated = rewrite !== undefined || columns.some((one) => one.wasNullable ?? one.default !== undefined);
+  return isMigrated ? [OLD_CLIENT_FENCE] : [];
+}
+
+async function putStored(txn: Transaction, table: StoredTable): Promise<void> {
+  const primaryKey = [...table.primaryKey, ...fenceOf(table)];
   await txn.put(keyOf(table.name), JSON.stringify({ ...table, primaryKey }));
   if (!isEvident(table)) await txn.put(ownerKey(table.id), ownerOf(table));
 }
@@ -129,7 +142,8 @@ export async function checkOwner(from: Source, claim: Claim, options: CallOption
 /** `name` comes from the key. The user of a namespace can write any name into a value, but only its own keys. */
 export function decodeStored(name: string, value: Uint8Array): StoredTable {
   const table = JSON.parse(fromUtf8(value)) as StoredTable;
-  return { ...table, name, primaryKey: table.primaryKey.filter((column) => column !== OLD_CLIENT_FENCE) };
+  const primaryKey = table.primaryKey.filter((column) => column !== OLD_CLIENT_FENCE && column !== CONSTRAINT_FENCE);
+  return { ...table, name, primaryKey };
 }
 
 /** The namespace that has taken a block of table IDs, and the number of IDs that it has used. */
@@ -182,7 +196,7 @@ export async function replaceStored(
   tables: readonly StoredTable[],
 ): Promise<void> {
   for (const name of removed) await txn.delete(keyOf(name));
-  for (const table of tables) await writeStored(txn, table);
+  for (const table of tables) await putStored(txn, table);
 }
 
 /** `checkedId` is an ID that an earlier call has returned for this name. */
@@ -244,22 +258,6 @@ async function scanStored(from: Source, prefix: string, options: CallOptions): P
 export async function removeStored(txn: Transaction, table: StoredTable): Promise<void> {
   await txn.delete(keyOf(table.name));
   await txn.put(ownerKey(table.id), ownerOf(table));
-}
-
-/** Writes the owner record as {@link removeStored} does, for a drop that is about to fence the table's keys. */
-export function prepareDrop(client: TableClient, name: string): Promise<StoredTable> {
-  return client.transaction(async (txn) => {
-    const table = await readExisting(txn, name);
-    await txn.put(ownerKey(table.id), ownerOf(table));
-    return table;
-  });
-}
-
-/** Removes the definition if it still has this ID. The rows remain, but no client can find them. */
-export function forgetStored(client: TableClient, { name, id }: Pick<StoredTable, 'name' | 'id'>): Promise<void> {
-  return client.transaction(async (txn) => {
-    if ((await readStored(txn, name, {}, id))?.id === id) await txn.delete(keyOf(name));
-  });
 }
 
 /** Rejects with TableChangedError if the table was dropped, or if `id` is given and the table was created again. */

@@ -6,6 +6,7 @@
  */
 
 import type { CallOptions, Snapshot, TxnContext } from '@tessera/client-core';
+import type { Schema } from '@tessera/client-core/schema';
 import { TransactionAbortedError } from '@tessera/client-core/txn-errors';
 import { endsWithin, sleep } from '@tessera/env';
 import type { Index } from '../definition/index-entry.ts';
@@ -45,6 +46,7 @@ interface Known {
 interface Declared {
   readonly table: StoredTable;
   readonly defaults: PlainRow | undefined;
+  readonly schema?: Schema<unknown, unknown> | undefined;
 }
 
 export class LiveTable {
@@ -91,6 +93,15 @@ export class LiveTable {
   /** The state of the table's client. */
   get context(): TxnContext {
     return this.#txn;
+  }
+
+  get client(): TableClient {
+    return this.#client;
+  }
+
+  /** The Standard Schema of the application's definition. */
+  get schema(): Schema<unknown, unknown> | undefined {
+    return this.#declared?.schema;
   }
 
   /** The most recent definition, however old. */
@@ -170,8 +181,7 @@ export class LiveTable {
       known = await this.#read({});
     }
     if (known.layout === layout || writesAlike(known.layout, layout)) return known.ts + LEASE;
-    const text = `the schema of table ${this.name} changed during the transaction; run the transaction again`;
-    throw new TransactionAbortedError(text, true);
+    throw schemaChanged(this.name);
   }
 
   /** Reads the rows that are committed in `snapshot` without an index, including those that have expired. */
@@ -255,6 +265,13 @@ export class LiveTable {
       stored.columns.every((column) => column.type.endsWith('?') || found.includes(column));
     if (!isCompatible) throw new TableChangedError(this.name, ['it was dropped and created with other columns']);
   }
+}
+
+export function schemaChanged(name: string): TransactionAbortedError {
+  return new TransactionAbortedError(
+    `the schema of table ${name} changed during the transaction; run the transaction again`,
+    true,
+  );
 }
 
 /** Resolves when no transaction can commit any longer with a definition that was replaced before this call. */

@@ -3,7 +3,7 @@ import { concatBytes, fromUtf8, must, utf8 } from '@tessera/base';
 import { CATALOG_ID, DEFINITION_PREFIX, tableBlockOf } from '@tessera/codec';
 import type { Client } from '../../../../tests/support/client/test-cluster.ts';
 import { tableTest } from '../testing/table-test.ts';
-import { forgetStored, prepareDrop } from './catalog.ts';
+import { readExisting, removeStored } from './catalog.ts';
 import { ownerKey } from './table-owner.ts';
 
 const named = (name: string) => ({ name, columns: { email: 'text' }, primaryKey: 'email' }) as const;
@@ -34,7 +34,7 @@ async function createWithSharedId(client: Client, name: string): Promise<number>
 tableTest('table owner: a definition with an ID outside its namespace is neither opened nor listed', async (client) => {
   const ids = [await create(client, 'bank/users'), await create(client, 'users')];
   const dropped = await create(client, 'bank/old');
-  await forgetStored(client, await prepareDrop(client, 'bank/old'));
+  await client.transaction(async (txn) => removeStored(txn, await readExisting(txn, 'bank/old')));
   const unallocated = [CATALOG_ID + 50, tableBlockOf('bank') + 50, tableBlockOf('trial')];
   for (const id of [...ids, dropped, ...unallocated, CATALOG_ID, 100, `${ids[0]}`, null, undefined]) {
     await copy(client, 'users', 'trial/users', { id });

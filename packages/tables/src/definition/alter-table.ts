@@ -15,7 +15,7 @@ import {
 } from './stored-table.ts';
 
 /** The stores scan no more columns. The limits of indexes bound the work of opening a table and of each write. */
-const COUNTS_MAX = { columns: 5000, indexes: 512, 'columns in a key': 64 } as const;
+const COUNTS_MAX = { columns: 5000, indexes: 512, constraints: 512, 'columns in a key': 64 } as const;
 
 export function checkCount(table: string, what: keyof typeof COUNTS_MAX, count: number): void {
   if (count <= COUNTS_MAX[what]) return;

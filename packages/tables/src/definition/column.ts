@@ -18,6 +18,7 @@ import {
   type Value,
 } from '@tessera/datum';
 import { dateOfText, dateOfTime, MILLIS, timeOfValue } from './dates.ts';
+import { ColumnRef } from './filter.ts';
 import { jsonOf, tooLarge } from './json-value.ts';
 
 type Order = ReturnType<typeof orderOf>;
@@ -266,6 +267,10 @@ export class Column {
     if ((typeof value === 'string' || isBytes(value)) && value.length > VALUE_BYTES_MAX) throw tooLarge(this.name);
     const stored = isAbsent ? undefined : this.#kind.toStored(value, this.name);
     if (stored !== undefined) return stored;
+    if (value instanceof ColumnRef)
+      throw new InvalidArgumentError(
+        `column ${this.name}: op.column() can only be compared with, and only in a constraint`,
+      );
     throw new InvalidArgumentError(
       `column ${this.name}: ${show(value)} is not a valid ${this.spelled.replace(/\?$/, '')}`,
     );

@@ -1,112 +1,11 @@
 /** Table definitions, and the row types that are inferred from them. */
-import type { TemporalInstant, TemporalPlainDate } from '@tessera/base';
+import type { Schema } from '@tessera/client-core/schema';
+import type { Columns, ColumnsOf, InputOf, Shape, ValueOf } from './column-types.ts';
+import type { Check } from './filter.ts';
 
-/** Case-insensitive collations for text columns. Those with `ai` in the name are also accent-insensitive. */
-export type Collation = 'utf8mb4_general_ci' | 'utf8mb4_unicode_ci' | 'utf8mb4_0900_ai_ci';
-
-export type JsonValue =
-  null | boolean | number | string | readonly JsonValue[] | { readonly [member: string]: JsonValue };
-
-type PlainType =
-  | 'int'
-  | 'bigint'
-  | 'real'
-  | `decimal(${number},${number})`
-  | 'text'
-  | `text collate ${Collation}`
-  | 'bytes'
-  | 'boolean'
-  | 'date'
-  | 'datetime'
-  | 'duration'
-  | 'json';
-
-/**
- * The type of a column. A trailing `?` makes it nullable.
- *
- *   int            number    a safe integer, below 2^53 in magnitude
- *   bigint         bigint    a signed 64-bit integer
- *   real           number
- *   decimal(12,2)  string    '10.50': 12 digits, 2 of them after the decimal point
- *   text           string    `text collate utf8mb4_0900_ai_ci` ignores case and accents
- *   bytes          Uint8Array
- *   boolean        boolean
- *   date           string    '1815-12-10'; calls also take a `Temporal.PlainDate`
- *   datetime       Date      millisecond precision; calls also take a `Temporal.Instant`
- *   duration       number    milliseconds, up to 838 hours
- *   json           any JSON value
- */
-export type ColumnType = PlainType | `${PlainType}?`;
-
-export type Columns = Readonly<Record<string, ColumnType>>;
-
-/** The type of a `json` column whose values have the TypeScript type `V`. See {@link jsonColumn}. */
-export type JsonColumn<V, T extends 'json' | 'json?' = 'json'> = T & { readonly $value: V };
-
-/**
- * Declares a `json` column with a TypeScript type, as in `tags: jsonColumn<string[]>()`. The type is not checked at run
- * time, and is not stored.
- */
-export function jsonColumn<V>(): JsonColumn<V>;
-export function jsonColumn<V>(options: { readonly nullable: true }): JsonColumn<V | null, 'json?'>;
-export function jsonColumn(options?: { readonly nullable: true }): string {
-  return options?.nullable === true ? 'json?' : 'json';
-}
-
-/** The type of a `text` column whose values have the TypeScript type `V`. See {@link textColumn}. */
-export type TextColumn<V, T extends 'text' | 'text?' = 'text'> = T & { readonly $value: V };
-
-/**
- * Declares a `text` column with a narrower TypeScript type, as in `status: textColumn<'new' | 'paid'>()`. The type is
- * not checked at run time, and is not stored.
- */
-export function textColumn<V extends string>(): TextColumn<V>;
-export function textColumn<V extends string>(options: { readonly nullable: true }): TextColumn<V | null, 'text?'>;
-export function textColumn(options?: { readonly nullable: true }): string {
-  return options?.nullable === true ? 'text?' : 'text';
-}
-
-type PlainValue<T extends string> = T extends 'int' | 'real' | 'duration'
-  ? number
-  : T extends 'bigint'
-    ? bigint
-    : T extends 'bytes'
-      ? Uint8Array
-      : T extends 'boolean'
-        ? boolean
-        : T extends 'datetime'
-          ? // biome-ignore lint/style/noRestrictedGlobals: a value, not the clock
-            Date
-          : T extends 'json'
-            ? JsonValue
-            : string;
-
-/** The value of a column in a row. */
-export type ValueOf<T extends string> = T extends { readonly $value: infer V }
-  ? V
-  : T extends `${infer Plain}?`
-    ? PlainValue<Plain> | null
-    : PlainValue<T>;
-
-/** The value of a column that a call takes: the one that reads return, or its equivalent in Temporal. */
-export type InputOf<T extends string> =
-  | ValueOf<T>
-  | (T extends 'datetime' | 'datetime?' ? TemporalInstant : T extends 'date' | 'date?' ? TemporalPlainDate : never);
+export * from './column-types.ts';
 
 type NullableName<C extends Columns> = { [N in keyof C]: C[N] extends `${string}?` ? N : never }[keyof C];
-
-/** What the types of rows are made from: the type of a definition, or that of its `columns`. */
-export type Shape = Columns | { readonly columns: Columns };
-
-/**
- * The columns of a {@link Shape}. Unknown columns may have any key, because TypeScript falls back to them in code that
- * is generic in `C`, where `keyof C` must be able to index `Row<C>`.
- */
-export type ColumnsOf<S extends Shape> = S extends { readonly columns: infer C extends Columns }
-  ? C
-  : string extends keyof S
-    ? Readonly<Record<PropertyKey, Extract<S, Columns>[string]>>
-    : Extract<S, Columns>;
 
 /** The columns to which a definition gives a default or a generator. */
 export type OptionalName<S> = S extends { readonly columns: infer C extends Columns }
@@ -168,6 +67,29 @@ export interface TableTtl<N extends string = string> {
   readonly seconds?: number;
 }
 
+/** What happens to the rows that reference a deleted row: they prevent the deletion, are deleted too, or get null. */
+export type OnDelete = 'restrict' | 'cascade' | 'set null';
+
+/** A foreign key. A row in which one of the columns is null references nothing. */
+export interface TableReference<N extends string = string> {
+  /** The columns that hold the primary key of the referenced row, in its order and with its types. */
+  readonly columns: readonly N[];
+  /** The name of the referenced table, which must exist in the same app. It may be this table. */
+  readonly table: string;
+  /** Default: `restrict`. With `set null`, those of the columns that are nullable become null. */
+  readonly onDelete?: OnDelete;
+}
+
+/** An exclusion constraint: the ranges of rows with equal values must not overlap. */
+export interface TableExclusion<C extends Columns = Columns> {
+  /** The columns that identify the resource, such as a room. A row in which one of them is null is exempt. */
+  readonly equal: readonly ColumnName<C>[];
+  /** Two columns of one type. The range includes its start and excludes its end, and a null bound is unlimited. */
+  readonly range: readonly [start: ColumnName<C>, end: ColumnName<C>];
+  /** Limits the constraint to the rows that match this filter. Default: all rows. */
+  readonly where?: Check<C>;
+}
+
 export interface TableDefinition<
   C extends Columns = Columns,
   P extends PrimaryKey<C> = PrimaryKey<C>,
@@ -187,6 +109,14 @@ export interface TableDefinition<
   readonly defaults?: { readonly [N in O]?: InputOf<C[N]> | (() => InputOf<C[N]>) };
   /** Makes rows expire. An expired row is never returned, and is deleted in the background. */
   readonly ttl?: TableTtl<ColumnName<C>>;
+  /** The check constraints by name. A write fails if a filter is false for a row. As in SQL, a comparison with null passes. */
+  readonly checks?: Readonly<Record<string, NoInfer<Check<C>>>>;
+  /** The foreign keys by name. No row may reference a missing one. */
+  readonly references?: Readonly<Record<string, NoInfer<TableReference<ColumnName<C>>>>>;
+  /** The exclusion constraints by name, such as for bookings that must not overlap. */
+  readonly exclusions?: Readonly<Record<string, NoInfer<TableExclusion<C>>>>;
+  /** A Standard Schema that validates each whole row that this table object writes. Unlike constraints, it is not stored. */
+  readonly schema?: Schema<unknown, unknown>;
 }
 
 /**

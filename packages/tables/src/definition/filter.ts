@@ -11,7 +11,7 @@ import { isPlain } from '@tessera/base';
 import { copyArgument } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { checkArgument, rule, show } from '@tessera/client-core/option-check';
-import type { Columns, ColumnsOf, InputOf, Shape, ValueOf } from './definition.ts';
+import type { Columns, ColumnsOf, InputOf, Shape, ValueOf } from './column-types.ts';
 
 /** The stores accept expressions of 1,000 levels, of which the comparisons of one filter need some. */
 const DEPTH_MAX = 900;
@@ -71,12 +71,33 @@ export class Addition<V> {
   }
 }
 
+/** Another column of the same row, as the operand of a comparison in a constraint. It is made by {@link op}. */
+export class ColumnRef<N extends string = string> {
+  readonly #name: N;
+
+  /** @internal */
+  constructor(name: N) {
+    this.#name = name;
+  }
+
+  get name(): N {
+    return this.#name;
+  }
+}
+
 type ColumnFilter<T extends string, V = NonNullable<InputOf<T>>> =
   | Comparison<never, 'null'>
   | (T extends `json${string}` ? never : V | Comparison<V>)
   | (T extends `text${string}` ? Comparison<never, 'pattern'> : never);
 
 type ColumnFilters<C extends Columns> = { readonly [N in keyof C]?: ColumnFilter<C[N]> };
+
+type ColumnChecks<C extends Columns, Other = ColumnRef<keyof C & string>> = {
+  readonly [N in keyof C]?: ColumnFilter<C[N], NonNullable<InputOf<C[N]>> | Other>;
+};
+
+/** The condition of a constraint: a filter, in which `op.column` can take the place of a value. */
+export type Check<C extends Columns = Columns> = ColumnChecks<C> | Pick<Combination<never>, '$columns'>;
 
 /** The argument of `filter`: a value or a comparison for each column that it names, or a combination of filters. */
 export type Filter<S extends Shape> = ColumnFilters<ColumnsOf<S>> | Combination<ColumnsOf<S>>;
@@ -109,9 +130,11 @@ export interface Operators {
   contains(text: string): Comparison<never, 'pattern'>;
   isNull(): Comparison<never, 'null'>;
   isNotNull(): Comparison<never, 'null'>;
-  and<C extends Columns>(...filters: readonly NoInfer<ColumnFilters<C> | Combination<C>>[]): Combination<C>;
-  or<C extends Columns>(...filters: readonly NoInfer<ColumnFilters<C> | Combination<C>>[]): Combination<C>;
-  not<C extends Columns>(filter: NoInfer<ColumnFilters<C> | Combination<C>>): Combination<C>;
+  and<C extends Columns>(...filters: readonly NoInfer<ColumnChecks<C> | Combination<C>>[]): Combination<C>;
+  or<C extends Columns>(...filters: readonly NoInfer<ColumnChecks<C> | Combination<C>>[]): Combination<C>;
+  not<C extends Columns>(filter: NoInfer<ColumnChecks<C> | Combination<C>>): Combination<C>;
+  /** In a constraint, compares with another column of the row, as in `{ startsAt: op.lt(op.column('endsAt')) }`. */
+  column<const N extends string>(name: N): ColumnRef<N>;
   /** Adds an amount, which may be negative, to a numeric column. A null column counts as 0. */
   increment<const V>(amount: V): Addition<V>;
 }
@@ -143,6 +166,10 @@ export const op: Operators = {
   and: (...filters) => new Combination({ and: filters.map(conditionOf) }, extentOf('op.and', filters)),
   or: (...filters) => new Combination({ or: filters.map(conditionOf) }, extentOf('op.or', filters)),
   not: (filter) => new Combination({ not: conditionOf(filter) }, extentOf('op.not', [filter])),
+  column(name) {
+    checkArgument('op.column', 'the name', name, TEXT);
+    return new ColumnRef(name);
+  },
   increment: (amount) => new Addition(present('op.increment', amount)),
 };
 

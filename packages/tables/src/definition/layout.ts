@@ -13,6 +13,7 @@ import type { Generator } from './definition.ts';
 import { Addition } from './filter.ts';
 import { Index, type IndexEntry, isIntHandle } from './index-entry.ts';
 import { tooLarge } from './json-value.ts';
+import { childNames } from './stored-constraint.ts';
 import {
   findNamed,
   isSameKind,
@@ -101,6 +102,12 @@ export class Layout {
   /** The prefix of all keys of the table. */
   readonly prefix: Uint8Array;
   readonly rowPrefix: Uint8Array;
+  /** Whether a table, which may be this one, references its rows. */
+  readonly isReferenced: boolean;
+  /** Whether its writes must enforce any constraint, of this table or of another. */
+  readonly isConstrained: boolean;
+  /** The definition that this layout was made from. */
+  readonly stored: StoredTable;
   /** The columns by their current and former names. */
   readonly #byName = new Map<string, Column>();
   readonly #defaults: ReadonlyMap<Column, unknown>;
@@ -167,6 +174,9 @@ export class Layout {
     this.#inValue = this.columns.filter((column) => !(this.hasIntHandles && column === this.primary[0]));
     this.#lastColumnId = lastColumnId(table);
     this.#template = Object.fromEntries(this.shown.map((column) => [column.name, null]));
+    this.stored = table;
+    this.isReferenced = childNames(table).length > 0;
+    this.isConstrained = this.isReferenced || table.constraints !== undefined;
   }
 
   column(name: string): Column {
@@ -360,13 +370,27 @@ export class Layout {
     return this.rowKey(this.#handle(this.primary.slice(0, prefix.length).map((one, i) => one.toStored(prefix[i]))));
   }
 
-  /** Each value delimits itself, so the first values of a key give a prefix of its handle. */
+  /** Returns the prefix of the entries of `index`, or else of the rows, whose first columns have these values. */
+  keyPrefix(index: Index | undefined, values: Values): Uint8Array {
+    if (index !== undefined) return concatBytes(index.prefix, this.#datums(index.columns, values));
+    return values.length === 0 ? this.rowPrefix : this.rowKey(this.#handle(values));
+  }
+
+  /** Returns the key of a row of another table, whose primary key has the types of these `columns`. */
+  foreignKey(prefix: Uint8Array, columns: readonly Column[], values: Values): Uint8Array {
+    return concatBytes(prefix, isIntHandle(columns) ? orderedInt(values[0] as bigint) : this.#datums(columns, values));
+  }
+
   #handle(key: Values): Uint8Array {
-    if (this.hasIntHandles) return orderedInt(key[0] as bigint);
+    return this.hasIntHandles ? orderedInt(key[0] as bigint) : this.#datums(this.primary, key);
+  }
+
+  /** Each value delimits itself, so the first values of a key give a prefix of it. */
+  #datums(columns: readonly Column[], values: Values): Uint8Array {
     SINK.clear();
-    for (const [i, value] of key.entries()) {
+    for (const [i, value] of values.entries()) {
       if (bytesIn(value) > HANDLE_BYTES_MAX) throw this.#longKey(bytesIn(value));
-      writeKeyDatum(value, (this.primary[i] as Column).type, SINK);
+      writeKeyDatum(value, (columns[i] as Column).type, SINK);
     }
     return SINK.take();
   }

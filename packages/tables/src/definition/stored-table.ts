@@ -1,5 +1,5 @@
 /** The stored form of a table definition. */
-import type { Generator } from './definition.ts';
+import type { Generator, OnDelete } from './definition.ts';
 
 export interface StoredColumn {
   readonly id: number;
@@ -51,6 +51,46 @@ export interface StoredIndex {
 /** An index as a definition declares it. */
 export type IndexShape = Pick<StoredIndex, 'name' | 'isUnique' | 'columns'>;
 
+/** The comparisons of two columns. */
+type OrderOperator = '=' | '<>' | '<' | '<=' | '>' | '>=';
+
+/** A filter as JSON. A `bigint` is a decimal string, `bytes` are hexadecimal, and a `datetime` is in ISO 8601. */
+export type StoredCondition =
+  | { readonly and: readonly StoredCondition[] }
+  | { readonly or: readonly StoredCondition[] }
+  | { readonly not: StoredCondition }
+  | { readonly column: string; readonly operator: OrderOperator; readonly other: string }
+  | {
+      readonly column: string;
+      readonly operator: OrderOperator | 'in' | 'like' | 'is null';
+      readonly values: readonly (string | number | boolean)[];
+    };
+
+/** What a constraint demands of the rows. */
+export type ConstraintRule =
+  | { readonly kind: 'check'; readonly condition: StoredCondition }
+  | {
+      readonly kind: 'reference';
+      readonly columns: readonly string[];
+      readonly table: string;
+      readonly onDelete: OnDelete;
+    }
+  | {
+      readonly kind: 'exclusion';
+      readonly equal: readonly string[];
+      readonly range: readonly [start: string, end: string];
+      readonly where?: StoredCondition;
+    };
+
+export interface StoredConstraint {
+  readonly name: string;
+  readonly rule: ConstraintRule;
+  /** The index that begins with the columns that the rule looks up. It is absent for a check, and if the primary key does. */
+  readonly index?: string;
+  /** Writers enforce the constraint, but the rows have not been verified. This is the table's epoch when it was added. */
+  readonly validatingSince?: number;
+}
+
 /** A step of a migration that is rewriting the rows of a table. See `row-rewrite.ts`. */
 export interface StoredRewrite {
   /** The epoch of the table in which the rewrite began. */
@@ -84,7 +124,13 @@ export interface StoredTable {
   /** The TTL was dropped, so a definition that has one is older than the table. */
   readonly hadTtl?: true;
   readonly rewrite?: StoredRewrite;
-  /** Counts the state changes of rewrites. A transaction cannot commit rows that it wrote in another epoch. Absent: 0. */
+  /** It is absent if there are none. */
+  readonly constraints?: readonly StoredConstraint[];
+  /** The names of the constraints that migrations have dropped. A definition that has one may be older than the table. */
+  readonly droppedConstraints?: readonly string[];
+  /** The other tables that have a reference to this one, by their names without the namespace. */
+  readonly referencedBy?: readonly string[];
+  /** Counts the changes of rewrites and constraints. A transaction cannot commit rows that it wrote in another epoch. Absent: 0. */
   readonly epoch?: number;
 }
 

@@ -3,9 +3,14 @@
 import { isPlain } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { advise, checkArgument, checkChoice, LIST, NAME, OptionCheck, rule } from '@tessera/client-core/option-check';
+import { SCHEMA } from '@tessera/client-core/schema';
 import { checkColumnName, checkCount } from './alter-table.ts';
+import { declaredConstraints, withConstraints } from './constraint-definition.ts';
+import { constraintsOf } from './constraints.ts';
 import type { AnyDefinition } from './definition.ts';
 import { Layout } from './layout.ts';
+import { isSameRule } from './stored-constraint.ts';
+import type { StoredConstraint } from './stored-table.ts';
 import {
   acceptsType,
   findNamed,
@@ -32,11 +37,20 @@ const DEFINITION = new OptionCheck<AnyDefinition>(
     generated: true,
     defaults: true,
     ttl: true,
+    checks: true,
+    references: true,
+    exclusions: true,
+    schema: SCHEMA,
   },
   {
     ...advise(
-      'unique uniques uniqueIndex uniqueIndexes uniqueIndices uniqueKey uniqueKeys uniqueConstraints constraints',
+      'unique uniques uniqueIndex uniqueIndexes uniqueIndices uniqueKey uniqueKeys uniqueConstraints',
       "declare unique constraints as uniqueIndexes: { byEmail: ['email'] }",
+    ),
+    ...advise('constraints rules', 'declare constraints as uniqueIndexes, checks, references and exclusions'),
+    ...advise(
+      'foreignKey foreignKeys',
+      "declare foreign keys as references: { author: { columns: ['authorId'], table: 'users' } }",
     ),
     ...advise(
       'ttl ttlSeconds ttlMs expires expiresAt expireAfterSeconds',
@@ -80,6 +94,17 @@ export function tableOf(definition: AnyDefinition): StoredTable {
   const layout = new Layout(table);
   check(layout);
   checkColumnOptions(layout, definition);
+  return constrained(table, declaredConstraints(table, definition));
+}
+
+/** Gives a table that is not stored yet these constraints and their indexes. Throws InvalidArgumentError. */
+export function constrained(before: StoredTable, constraints: readonly StoredConstraint[]): StoredTable {
+  if (constraints.length === 0) return before;
+  const table = withConstraints(before, constraints);
+  checkCount(table.name, 'indexes', table.indexes.length);
+  const layout = new Layout(table);
+  check(layout);
+  constraintsOf(layout);
   return table;
 }
 
@@ -165,6 +190,7 @@ export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable 
       .filter(({ type, wasNullable }) => !type.endsWith('?') && wasNullable !== true)
       .map(({ name }) => `column ${name} is missing`),
     ...indexes.changes,
+    ...(wanted.constraints ?? []).flatMap((one) => constraintChange(stored, one) ?? []),
   ];
   const [before, after] = [stored.primaryKey.join(', '), wanted.primaryKey.map(currentName).join(', ')];
   if (before !== after) changes.push(`the primary key is ${before}, not ${after}`);
@@ -194,6 +220,21 @@ export function migrated(stored: StoredTable, wanted: StoredTable): StoredTable 
     ...(ttl && ttl.column !== changing && mayAdopt(stored, ttl) && { ttl }),
   };
   return JSON.stringify(table) === JSON.stringify(stored) ? stored : table;
+}
+
+/** Whether the table has this constraint of a definition. */
+export function hasConstraint(stored: StoredTable, { name, rule }: StoredConstraint): boolean {
+  return stored.constraints?.some((one) => one.name === name && isSameRule(stored, one.rule, rule)) === true;
+}
+
+/** Only a migration changes the constraints of a table, because their rows must be verified before the table is used. */
+function constraintChange(stored: StoredTable, wanted: StoredConstraint): string | undefined {
+  const { name, rule } = wanted;
+  if (hasConstraint(stored, wanted) || stored.droppedConstraints?.includes(name) === true) return undefined;
+  const step = { check: 'addCheck', reference: 'addReference', exclusion: 'addExclusion' }[rule.kind];
+  return stored.constraints?.some((one) => one.name === name) === true
+    ? `constraint ${name} has changed, so call dropConstraint() and ${step}() in a migration`
+    : `constraint ${name} is new, so add it with ${step}() in a migration, which verifies the existing rows`;
 }
 
 /**

@@ -16,6 +16,31 @@ export class DuplicateRowError extends TransactionError {
   }
 }
 
+/** A write would violate a check, a reference or an exclusion constraint. Nothing was written. */
+export class ConstraintError extends TransactionError {
+  override name = 'ConstraintError';
+  /** The table that has the constraint. */
+  readonly table: string;
+  /** The name of the constraint. */
+  readonly constraint: string;
+  readonly kind: 'check' | 'reference' | 'exclusion';
+  /** The primary key of the offending row of `table`, by column name. For a rejected deletion, it is a referencing row. */
+  readonly key: Readonly<Record<string, unknown>>;
+  constructor(
+    table: string,
+    constraint: string,
+    kind: ConstraintError['kind'],
+    key: Readonly<Record<string, unknown>>,
+    reason: string,
+  ) {
+    super('Client:Constraint', `constraint ${constraint} of table ${table} is violated: ${reason}`, false);
+    this.table = table;
+    this.constraint = constraint;
+    this.kind = kind;
+    this.key = key;
+  }
+}
+
 /** A query has more groups, or more rows to sort, than fit into the process's JavaScript heap or its container. */
 export class QueryTooLargeError extends ClientError {
   override name = 'QueryTooLargeError';

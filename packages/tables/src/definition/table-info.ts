@@ -1,7 +1,10 @@
 /** The public description of a stored table. */
 import { Column } from './column.ts';
+import { describeRule } from './constraints.ts';
 import type { AnyDefinition, ColumnName, Columns, Indexes } from './definition.ts';
 import { defaultOf } from './layout.ts';
+import { currentRule } from './stored-constraint.ts';
+import type { ConstraintRule, StoredConstraint } from './stored-table.ts';
 import { type StoredIndex, type StoredTable, visibleColumns } from './stored-table.ts';
 
 /** A stored table, as `client.tables()` and `table.describe()` report it. */
@@ -9,11 +12,24 @@ export interface TableInfo {
   readonly name: string;
   /** The id in the table's keys. */
   readonly id: number;
-  /** The current definition, which `client.table` accepts. It has no defaults. */
+  /** The current definition, which `client.table` accepts. It has no defaults and no constraints. */
   readonly definition: AnyDefinition;
   /** The defaults that migrations have stored, by column. It is absent if there are none. */
   readonly defaults?: Readonly<Record<string, unknown>>;
   readonly indexes: readonly IndexInfo[];
+  /** The checks, references and exclusions. It is absent if there are none. */
+  readonly constraints?: readonly ConstraintInfo[];
+}
+
+/** A constraint of a stored table. */
+export interface ConstraintInfo {
+  readonly name: string;
+  /** Writes obey a constraint that is `validating`, but older rows may still violate it. */
+  readonly state: 'ready' | 'validating';
+  /** The rule for people to read, such as `balance >= 0`. */
+  readonly description: string;
+  /** The rule as JSON. */
+  readonly rule: ConstraintRule;
 }
 
 /** An index of a stored table. */
@@ -55,7 +71,16 @@ export function infoOf(table: StoredTable): TableInfo {
     definition,
     ...(defaults.length > 0 && { defaults: Object.fromEntries(defaults) }),
     indexes: indexes.map(indexInfoOf),
+    ...(table.constraints && { constraints: table.constraints.map((one) => constraintInfoOf(table, one)) }),
   };
+}
+
+function constraintInfoOf(
+  table: StoredTable,
+  { name, rule: stored, validatingSince }: StoredConstraint,
+): ConstraintInfo {
+  const rule = currentRule(table, stored);
+  return { name, state: validatingSince === undefined ? 'ready' : 'validating', description: describeRule(rule), rule };
 }
 
 function indexInfoOf({ name, columns, isUnique, state, isDropped, failure }: StoredIndex): IndexInfo {

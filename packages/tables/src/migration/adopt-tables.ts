@@ -9,6 +9,7 @@ import { isPermissionDenied } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { checkArgument, NAME, rule } from '@tessera/client-core/option-check';
 import { LOG_TABLE, readStored, storedTables, tableHint } from '../catalog/catalog.ts';
+import { renameLinks } from '../catalog/references.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import { historyOf } from '../schema/open-stored.ts';
 import { renameTable } from '../schema/rename-table.ts';
@@ -41,6 +42,7 @@ export async function adoptTables(
     ? [await MigrationLog.open(client, context, from), await MigrationLog.open(client, context, to)]
     : [];
   await client.transaction(async (txn) => {
+    await renameLinks(txn, new Map(names.map((name) => [name, to + name.slice(from.length)])));
     for (const name of new Set(names)) {
       const [table, moved] = [await readStored(txn, name), to + name.slice(from.length)];
       if (table !== undefined)

@@ -13,6 +13,10 @@ export interface Progress extends Pick<RecordedIdentity, 'id' | 'digest' | 'isNa
   readonly rewriteId?: number;
   /** The indexes that the step has added, which it drops if it is cancelled. */
   readonly indexIds?: readonly number[];
+  /** The constraints that the step is adding, which it drops if it is cancelled. */
+  readonly constraints?: readonly string[];
+  /** The tables whose writers may still enforce a constraint that the step has dropped, without their namespace. */
+  readonly unlinked?: readonly string[];
   /** The table whose keys the step has yet to delete. */
   readonly droppedTableId?: number;
   /** The table that clients may still write under its former name, until their leases have expired. */

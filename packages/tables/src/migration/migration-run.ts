@@ -4,7 +4,7 @@
  * the record, the run ends, and `migrate` queues again.
  */
 
-import { assert, describeError, isError, must, unreachable } from '@tessera/base';
+import { assert, describeError, isError, must, nameHint, unreachable } from '@tessera/base';
 import type { RunOptions, Transaction, TxnContext } from '@tessera/client-core';
 import { Footprint, isInCallbackOf, observeReads, runCallback } from '@tessera/client-core';
 import { AbortedError, ClosedError, InvalidArgumentError } from '@tessera/client-core/errors';
@@ -12,8 +12,8 @@ import { KeyLockedError, TransactionError } from '@tessera/client-core/txn-error
 import { orAborted } from '@tessera/env';
 import {
   checkOwner,
-  createStored,
   LOG_TABLE,
+  readExisting,
   readStored,
   removeStored,
   replaceStored,
@@ -22,12 +22,23 @@ import {
 } from '../catalog/catalog.ts';
 import { IdGenerator } from '../catalog/generated.ts';
 import { awaitLeases, LiveTable } from '../catalog/live-table.ts';
+import { createLinked, renameLinks } from '../catalog/references.ts';
 import { LOCKING, SNAPSHOT, type TableClient } from '../catalog/table-client.ts';
 import { checkNotRewriting, withoutColumn } from '../definition/alter-table.ts';
+import { servingIndex } from '../definition/constraint-definition.ts';
+import { linkedName, localName, parentNames } from '../definition/stored-constraint.ts';
+import type { StoredConstraint } from '../definition/stored-table.ts';
 import { findNamed, type StoredIndex, type StoredRewrite, type StoredTable } from '../definition/stored-table.ts';
-import { DuplicateRowError, MigrationError } from '../definition/table-errors.ts';
+import { ConstraintError, DuplicateRowError, MigrationError } from '../definition/table-errors.ts';
 import { metadataKey } from '../definition/table-keys.ts';
-import { destroyTable } from '../schema/destroy-table.ts';
+import {
+  awaitLeasesOf,
+  installConstraints,
+  planConstraints,
+  removeConstraints,
+  validateConstraints,
+} from '../schema/constraint-build.ts';
+import { destroyTable, unlink } from '../schema/destroy-table.ts';
 import { buildIndexes } from '../schema/index-build.ts';
 import { finishDrops, markedDropped } from '../schema/index-drop.ts';
 import { historyOf } from '../schema/open-stored.ts';
@@ -71,7 +82,7 @@ interface TableStep {
   readonly displaces?: (index: StoredIndex, table: StoredTable) => boolean;
 }
 
-/** A step that changes the definition, and then builds or deletes indexes. */
+/** A step that changes the definition, and then builds or deletes indexes, and adds constraints. */
 export interface SchemaStep extends TableStep {
   readonly kind: 'schema';
   readonly change: (table: StoredTable) => StoredTable;
@@ -79,6 +90,8 @@ export interface SchemaStep extends TableStep {
   readonly creates?: StoredTable;
   /** The indexes that are complete after the step. */
   readonly builds?: readonly string[];
+  /** Returns the constraints that are ready after the step. Throws InvalidArgumentError. */
+  readonly constraints?: (table: StoredTable) => readonly StoredConstraint[];
 }
 
 interface RewriteStep extends TableStep {
@@ -91,6 +104,7 @@ type Work<Tx> =
   | SchemaStep
   | RewriteStep
   | ({ readonly kind: 'drop table' } & TableStep)
+  | ({ readonly kind: 'drop constraint'; readonly name: string } & TableStep)
   | ({ readonly kind: 'rename table'; readonly to: string } & TableStep)
   | { readonly kind: 'transaction'; readonly identity: StepIdentity; work(tx: Tx): unknown }
   | { readonly kind: 'entries'; readonly identity: StepIdentity; readonly walk: EntryWalk<Tx> };
@@ -318,8 +332,11 @@ export class MigrationRun<Tx> {
     if (step.kind === 'entries') return await beginEntries(txn, step.walk);
     const stored = await readStored(txn, step.table);
     if (stored === undefined) {
-      if (step.kind === 'schema' && step.creates !== undefined) await createStored(txn, step.creates);
-      else if (step.kind === 'drop table') await replaceStored(txn, [step.table], []);
+      if (step.kind === 'schema' && step.creates !== undefined) {
+        const { constraints = [] } = await createLinked(txn, step.creates);
+        const names = constraints.flatMap(({ name, validatingSince }) => (validatingSince === undefined ? [] : [name]));
+        if (names.length > 0) return { phase: 'build', constraints: names };
+      } else if (step.kind === 'drop table') await replaceStored(txn, [step.table], []);
       else {
         const hint = await tableHint(this.#context.client, step.table);
         throw new InvalidArgumentError(
@@ -334,18 +351,33 @@ export class MigrationRun<Tx> {
     // The definition is written even if it is unchanged, to conflict with a client that is opening the table.
     switch (step.kind) {
       case 'drop table':
+        await unlink(txn, stored);
         await removeStored(txn, stored);
         return { phase: 'cleanup', droppedTableId: stored.id };
-      case 'rename table':
-        await renameTable(txn, stored, step.to, async () => (await historyOf(txn, step.to))?.isEmpty === false);
+      case 'drop constraint': {
+        const names = stored.constraints?.map(({ name }) => name) ?? [];
+        if (!names.includes(step.name)) {
+          const hint = nameHint(step.name, names, 'constraints');
+          throw new InvalidArgumentError(`table ${stored.name} has no constraint "${step.name}"; ${hint}`);
+        }
+        const droppedConstraints = [...new Set([...(stored.droppedConstraints ?? []), step.name])];
+        await removeConstraints(txn, { ...stored, droppedConstraints }, [step.name]);
+        return { phase: 'cleanup', unlinked: [stored.name, ...parentNames(stored)].map(localName) };
+      }
+      case 'rename table': {
+        await renameLinks(txn, new Map([[stored.name, step.to]]));
+        const table = await readExisting(txn, stored.name);
+        await renameTable(txn, table, step.to, async () => (await historyOf(txn, step.to))?.isEmpty === false);
         return { phase: 'cleanup', renamedTableId: stored.id };
+      }
       case 'schema': {
-        const after = step.change(before);
+        const changed = step.change(before);
+        const { table: after, names } = await planConstraints(txn, changed, step.constraints?.(changed) ?? []);
         await writeStored(txn, after);
-        const pending = step.builds?.flatMap((name) => findNamed(after.indexes, name) ?? []) ?? [];
-        const added = pending.filter(({ id }) => !before.indexes.some((one) => one.id === id));
-        if (pending.some(({ state }) => state !== 'public'))
-          return { phase: 'build', indexIds: added.map(({ id }) => id) };
+        const pending = buildsOf(step, after).flatMap((name) => findNamed(after.indexes, name) ?? []);
+        const indexIds = pending.filter(({ id }) => !before.indexes.some((one) => one.id === id)).map(({ id }) => id);
+        if (names.length > 0) return { phase: 'build', indexIds, constraints: names };
+        if (pending.some(({ state }) => state !== 'public')) return { phase: 'build', indexIds };
         return after.indexes.some(({ isDropped }) => isDropped) ? { phase: 'cleanup' } : undefined;
       }
       case 'rewrite': {
@@ -398,6 +430,7 @@ export class MigrationRun<Tx> {
     if (step.kind === 'schema') {
       assert(progress.phase === 'build', 'a schema step continues only with a build');
       await this.#build(step);
+      if (progress.constraints !== undefined) await this.#constrain(step, progress.constraints);
       return await this.#advance(async () => ({ progress: { ...progress, phase: 'cleanup' }, error: null }));
     }
     assert(step.kind === 'rewrite', 'the other steps have only a cleanup');
@@ -418,10 +451,12 @@ export class MigrationRun<Tx> {
     return (this.#markers = metadataKey(table.id, 'visited'));
   }
 
-  async #build({ table: name, builds = [] }: SchemaStep): Promise<void> {
+  async #build(step: SchemaStep): Promise<void> {
     const { client, txn, signal } = this.#context;
+    const { table: name } = step;
     const table = await readStored(await client.snapshot(), name);
     if (table === undefined) throw new RewriteFailure(`table ${name} was dropped`);
+    const builds = buildsOf(step, table);
     const context = { client, txn, live: new LiveTable(client, txn, table), ids: new IdGenerator(client, txn.env) };
     try {
       await orAborted(buildIndexes(context, table, builds)?.done ?? Promise.resolve(), signal);
@@ -432,6 +467,23 @@ export class MigrationRun<Tx> {
     const { indexes = [] } = (await readStored(await client.snapshot(), name)) ?? {};
     const missing = builds.find((index) => findNamed(indexes, index)?.state !== 'public');
     if (missing !== undefined) throw new RewriteFailure(`index ${missing} was dropped during its build`);
+  }
+
+  /** Adds the constraints of a step whose indexes are complete, and verifies the rows. Throws RewriteFailure. */
+  async #constrain({ table: name, constraints }: SchemaStep, names: readonly string[]): Promise<void> {
+    const { client, txn: context, signal } = this.#context;
+    try {
+      await this.#advance(async (txn) => {
+        const table = await readExisting(txn, name);
+        await installConstraints(txn, table, constraints?.(table) ?? []);
+        return {};
+      });
+      const table = await readExisting(await client.snapshot(), name);
+      await validateConstraints(client, context, table, names, { ...(signal && { signal }) });
+    } catch (error) {
+      const isFinal = error instanceof ConstraintError || error instanceof InvalidArgumentError;
+      throw isFinal ? new RewriteFailure(error.message, { cause: error }) : error;
+    }
   }
 
   /** Undoes a step that cannot succeed. One that changes data in place keeps its progress, unless its table is gone. */
@@ -452,8 +504,9 @@ export class MigrationRun<Tx> {
       progress.phase !== 'cleanup' && progress.phase !== 'cancelled',
       'a step is cancelled before it takes effect',
     );
-    const table = progress.phase === 'build' ? await readStored(txn, progress.table) : undefined;
-    if (table !== undefined) {
+    const before = progress.phase === 'build' ? await readStored(txn, progress.table) : undefined;
+    if (before !== undefined) {
+      const table = await removeConstraints(txn, before, progress.constraints ?? []);
       const isAdded = ({ id, isDropped }: StoredIndex): boolean =>
         !isDropped && progress.indexIds?.includes(id) === true;
       await writeStored(txn, {
@@ -462,7 +515,8 @@ export class MigrationRun<Tx> {
       });
     }
     if (progress.table !== '') await this.#rewrite.cancel(txn, progress);
-    return { ...progress, phase: 'cancelled' };
+    const unlinked = progress.constraints && before && [before.name, ...parentNames(before)].map(localName);
+    return { ...progress, phase: 'cancelled', ...(unlinked && { unlinked }) };
   }
 
   /** Deletes what a step has replaced, or what a cancelled step has added. */
@@ -475,6 +529,8 @@ export class MigrationRun<Tx> {
       await checkOwner(await client.snapshot(), { name: this.#context.prefix, id: droppedTableId });
     // `updateEntries` has no table, and the user of a namespace may not look one up outside of it.
     const hasTable = progress.table !== '';
+    const unlinked = progress.unlinked?.map((local) => linkedName(progress.table, local));
+    if (unlinked !== undefined) await awaitLeasesOf(client, context, unlinked);
     if (leasedId !== undefined) await awaitLeases(client, context, leasedId);
     else if (hasTable) await this.#rewrite.prepare(progress);
     if (droppedTableId !== undefined) await destroyTable(context, droppedTableId);
@@ -526,4 +582,9 @@ export class MigrationRun<Tx> {
     this.#record = await this.#log.advance(this.#record, transact, effect);
     this.#hasAdvanced = true;
   }
+}
+
+/** The indexes that are complete after a step, including those that its constraints need. */
+function buildsOf({ builds = [], constraints }: SchemaStep, table: StoredTable): string[] {
+  return [...builds, ...(constraints?.(table) ?? []).flatMap(({ rule }) => servingIndex(table, rule)?.name ?? [])];
 }

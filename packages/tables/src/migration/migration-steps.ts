@@ -1,5 +1,5 @@
 /** The methods of {@link Migrator}. Each checks its arguments, and describes a step for `migration-run.ts`. */
-import { nameHint } from '@tessera/base';
+import { isPlain, nameHint } from '@tessera/base';
 import { copyArgument } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import {
@@ -17,11 +17,16 @@ import { LOG_TABLE } from '../catalog/catalog.ts';
 import { dropColumn, dropTtl, makeNullable, renameColumn, renameIndex, setTtl } from '../definition/alter-table.ts';
 import { Column } from '../definition/column.ts';
 import { cast } from '../definition/column-cast.ts';
+import { constraintOf } from '../definition/constraint-definition.ts';
 import type { AnyDefinition } from '../definition/definition.ts';
+import { ColumnRef, Combination, Comparison } from '../definition/filter.ts';
+import type { PlainRow } from '../definition/layout.ts';
+import type { ConstraintRule, StoredConstraint } from '../definition/stored-table.ts';
 import { findNamed, type IndexShape, type StoredIndex, type StoredTable } from '../definition/stored-table.ts';
 import { tableOf, ttlOf } from '../definition/table-definition.ts';
 import { addPlainColumn, type Target } from '../schema/rewrite-states.ts';
 import { addIndex, adoptTable, dropOwnedIndex, hasShape, setGenerator } from '../schema/schema-owner.ts';
+import { withDefaults } from '../schema/stored-defaults.ts';
 import type { EntryWalk } from './entry-batches.ts';
 import type { MigrationRun, MigrationScope, MigrationStep, SchemaStep } from './migration-run.ts';
 import type { BackfillOptions, Migrator, StepOptions, UpdateRowsOptions } from './migration-types.ts';
@@ -53,7 +58,13 @@ export function migratorOf<Tx>(run: MigrationRun<Tx>, { prefix, walkEntries }: M
       for (const [name, value] of Object.entries(names)) checkArgument(method, name, value, NAME);
       return define(`${method}(${Object.values(names).join(', ')})`, prefix + names['table']);
     });
-  const migrator = { ...tableSteps(add, prefix), ...columnSteps(add, run), ...indexSteps(add), ...dataSteps(add, run) };
+  const migrator = {
+    ...tableSteps(add, prefix),
+    ...columnSteps(add, run),
+    ...indexSteps(add),
+    ...constraintSteps(add),
+    ...dataSteps(add, run),
+  };
   if (walkEntries === undefined) return migrator;
   function updateEntries(keyPrefix: unknown, change: Callback, options: Partial<StepOptions> = {}): Promise<void> {
     return add('updateEntries', arguments, {}, 3, () => {
@@ -87,12 +98,19 @@ function tableSteps<Tx>(
     createTable(definition) {
       return add('createTable', arguments, { 'the name of the definition': definition?.name }, 0, (name) => {
         const wanted = tableOf({ ...(definition as unknown as AnyDefinition), name: prefix + definition.name });
+        const defaults = copyArgument(definition.defaults ?? {}) as PlainRow;
         const parts: Partial<SchemaStep> = {
-          creates: wanted,
+          creates: withDefaults(wanted, defaults),
+          constraints: () => wanted.constraints ?? [],
           builds: wanted.indexes.map((index) => index.name),
           displaces: (index, stored) => wanted.indexes.some((one) => isOtherShape(stored, index, one)),
         };
-        return alter<Tx>((stored) => adoptTable(stored, wanted), parts, wanted)(name, wanted.name);
+        // The defaults are not a part of the step's identity, because releases that did not store them have recorded it.
+        return alter<Tx>(
+          (stored) => withDefaults(adoptTable(stored, wanted), defaults),
+          parts,
+          wanted,
+        )(name, wanted.name);
       });
     },
     dropTable(table) {
@@ -239,6 +257,38 @@ function indexSteps<Tx>(add: Add<Tx>): Pick<Migrator<Tx>, 'addIndex' | 'renameIn
       return add('dropIndex', arguments, { table, index }, 0, define);
     },
   };
+}
+
+function constraintSteps<Tx>(
+  add: Add<Tx>,
+): Pick<Migrator<Tx>, 'addCheck' | 'addReference' | 'addExclusion' | 'dropConstraint'> {
+  const adder = (method: string, kind: ConstraintRule['kind']) =>
+    function (table: string, name: string, given: unknown): Promise<void> {
+      return add(method, arguments, { table, name }, 1, (step, qualified) => {
+        const declared = copyArgument(given);
+        const constraints = (stored: StoredTable): StoredConstraint[] => [constraintOf(stored, kind, name, declared)];
+        return alter<Tx>((stored) => stored, { constraints }, plainOf(declared))(step, qualified);
+      });
+    };
+  return {
+    addCheck: adder('addCheck', 'check'),
+    addReference: adder('addReference', 'reference'),
+    addExclusion: adder('addExclusion', 'exclusion'),
+    dropConstraint(table, name) {
+      return add('dropConstraint', arguments, { table, name }, 0, (step, qualified) => {
+        return { kind: 'drop constraint', identity: identify('schema', step), table: qualified, name };
+      });
+    },
+  };
+}
+
+/** Replaces the operators of `op`, whose contents JSON does not show, so that they count for the identity of a step. */
+function plainOf(value: unknown): unknown {
+  if (value instanceof Combination) return plainOf(value.condition);
+  if (value instanceof Comparison) return plainOf(value.test);
+  if (value instanceof ColumnRef) return { column: value.name };
+  if (Array.isArray(value)) return value.map(plainOf);
+  return isPlain(value) ? Object.fromEntries(Object.entries(value).map(([name, one]) => [name, plainOf(one)])) : value;
 }
 
 function dataSteps<Tx>(

@@ -8,8 +8,11 @@ import type {
   InputOf,
   PrimaryKey,
   TableDefinition,
+  TableExclusion,
+  TableReference,
   TableTtl,
 } from '../definition/definition.ts';
+import type { Check } from '../definition/filter.ts';
 
 /** A row as a migration sees it. Its columns change from step to step, so annotate a callback to give them types. */
 // biome-ignore lint/suspicious/noExplicitAny: only `any` lets a callback declare the row type that it expects
@@ -79,7 +82,7 @@ export interface UpdateRowsOptions extends StepOptions {
  * run in the order of the calls. Those that rewrite rows work in batches, while other clients use the table.
  */
 export interface Migrator<Tx = Transaction> {
-  /** Creates a table. One that a definition has created gets the columns and indexes that it lacks. */
+  /** Creates a table with its constraints and constant defaults. One that a definition has created gets what it lacks. */
   createTable<const C extends Columns, const P extends PrimaryKey<C>, O extends ColumnName<C> = never>(
     definition: TableDefinition<C, P, O>,
   ): Promise<void>;
@@ -134,6 +137,14 @@ export interface Migrator<Tx = Transaction> {
   dropColumn(table: string, column: string): Promise<void>;
   /** Drops a secondary index or a unique constraint, if the table has it. */
   dropIndex(table: string, index: string): Promise<void>;
+  /** Adds a check constraint. If a row violates it, the step fails and removes it. */
+  addCheck(table: string, name: string, condition: Check): Promise<void>;
+  /** Adds a foreign key, and an index for it unless there is one. If a row violates it, the step fails and removes both. */
+  addReference(table: string, name: string, reference: TableReference): Promise<void>;
+  /** Adds an exclusion constraint, and an index for it unless there is one. If rows overlap, the step fails and removes both. */
+  addExclusion(table: string, name: string, exclusion: TableExclusion): Promise<void>;
+  /** Drops a check, a reference or an exclusion constraint. Its index remains. */
+  dropConstraint(table: string, name: string): Promise<void>;
   /** Replaces the TTL of a table, also by a shorter one. */
   setTtl(table: string, ttl: TableTtl): Promise<void>;
   /** Stops the rows of a table from expiring. */

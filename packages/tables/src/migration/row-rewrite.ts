@@ -30,7 +30,7 @@ import type { TableClient } from '../catalog/table-client.ts';
 import { Column } from '../definition/column.ts';
 import { type Assignments, defaultOf, Layout, type PlainRow, type Values } from '../definition/layout.ts';
 import { findNamed, type StoredColumn, type StoredTable } from '../definition/stored-table.ts';
-import { DuplicateRowError } from '../definition/table-errors.ts';
+import { ConstraintError, DuplicateRowError } from '../definition/table-errors.ts';
 import { rangeOfPrefix, revisitPrefix, rowPrefix } from '../definition/table-keys.ts';
 import { changeOf } from '../query/query-write.ts';
 import { batchesOf } from '../schema/index-audit.ts';
@@ -217,7 +217,7 @@ export class RowRewrite {
     try {
       await writeRows(txn, live, changes, NEVER_EXPIRED, {});
     } catch (error) {
-      if (!(error instanceof DuplicateRowError)) throw error;
+      if (!(error instanceof DuplicateRowError || error instanceof ConstraintError)) throw error;
       throw new RewriteFailure(error.message.replace(/ \(migrating \d+\)/, ''), { cause: error });
     }
     // A row that the scan has rewritten must not be rewritten again for an earlier write.

@@ -65,7 +65,12 @@ export function touchedByStep(name: string, hasCallback: boolean, columns: reado
     case 'setGenerated':
     case 'addIndex':
     case 'dropIndex':
+    case 'dropConstraint':
       return { reads, writes: [part(first)] };
+    case 'addCheck':
+    case 'addReference':
+    case 'addExclusion':
+      return { reads: [...reads, rows], writes: [part(first)] };
     default:
       return NO_DATA;
   }

@@ -3,10 +3,11 @@
 import type { CallOptions, Transaction } from '@tessera/client-core';
 import { isPermissionDenied } from '@tessera/client-core';
 import { warnOnce } from '@tessera/client-core/option-check';
-import { createStored, LOG_TABLE, readStored, recordOwner, writeStored } from '../catalog/catalog.ts';
+import { LOG_TABLE, readStored, recordOwner, writeStored } from '../catalog/catalog.ts';
+import { createLinked } from '../catalog/references.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import { findNamed, type StoredTable } from '../definition/stored-table.ts';
-import { migrated, ttlWarning } from '../definition/table-definition.ts';
+import { hasConstraint, migrated, ttlWarning } from '../definition/table-definition.ts';
 import { TableChangedError } from '../definition/table-errors.ts';
 import type { Opened, TableHistory } from './schema-owner.ts';
 
@@ -20,7 +21,7 @@ export async function openStored(client: TableClient, declared: StoredTable, opt
     const plain = (table: StoredTable): Opened => ({ table, wanted: declared, warnings: [] });
     if (stored !== undefined && isUnchanged(stored, declared)) return plain(stored);
     const owned = await openIfOwned(txn, stored, declared);
-    if (stored === undefined) return plain(await createStored(txn, declared));
+    if (stored === undefined) return plain(await createLinked(txn, declared));
     const result = owned ?? plain(migrated(stored, declared));
     if (result.table !== stored) await writeStored(txn, result.table);
     return result;
@@ -32,6 +33,12 @@ export async function openStored(client: TableClient, declared: StoredTable, opt
     warnOnce(
       `table ${table.name}: a migration has dropped column ${name}, so only definitions that declare it see its new ` +
         'values, and exports omit them. To bring it back, call addColumn() in a migration',
+    );
+  }
+  for (const { name } of declared.constraints?.filter((one) => !hasConstraint(table, one)) ?? []) {
+    warnOnce(
+      `table ${table.name}: the constraint ${name} of the definition is not enforced, because a migration has dropped ` +
+        'or replaced it. To bring it back, add it in a migration',
     );
   }
   return opened;

@@ -4,10 +4,14 @@ import type { Transaction } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { readStored, replaceStored } from '../catalog/catalog.ts';
 import { hasRows } from '../catalog/first-writer.ts';
+import { parentNames } from '../definition/stored-constraint.ts';
 import type { StoredTable } from '../definition/stored-table.ts';
 import { NO_WRITER, writerKey } from '../definition/table-keys.ts';
 
-/** `isManaged` tells whether a step has created or changed the table that has the name `to`. */
+/**
+ * `isManaged` tells whether a step has created or changed the table that has the name `to`. The caller has already renamed
+ * the table's links (`renameLinks`).
+ */
 export async function renameTable(
   txn: Transaction,
   table: StoredTable,
@@ -20,7 +24,8 @@ export async function renameTable(
     // A definition that was opened before the migration has created a table that a new database would not have.
     const marker = await txn.get(writerKey(other.id));
     const isUnused = marker !== undefined && fromUtf8(marker) === NO_WRITER && !(await hasRows(txn, other.id));
-    if (!isUnused || (await isManaged())) {
+    const isLinked = other.referencedBy !== undefined || parentNames(other).some((name) => name !== to);
+    if (!isUnused || isLinked || (await isManaged())) {
       throw new InvalidArgumentError(`cannot rename table ${table.name}, because table ${to} exists; drop it first`);
     }
     // This conflicts with a client that is about to write its first row.

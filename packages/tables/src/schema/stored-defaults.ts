@@ -1,28 +1,50 @@
-/** Applies a description of a table with stored defaults, which otherwise only migrations set. Imports use it. */
+/** Stores constant defaults with a table, for `createTable` and for imports, which also bring the constraints of a description. */
 import { crc32 } from 'node:zlib';
-import { createStored, readStored } from '../catalog/catalog.ts';
+import type { TxnContext } from '@tessera/client-core';
+import { readStored } from '../catalog/catalog.ts';
+import { createLinked } from '../catalog/references.ts';
 import type { TableClient } from '../catalog/table-client.ts';
 import type { AnyDefinition } from '../definition/definition.ts';
 import { Layout, type Omitted, type PlainRow } from '../definition/layout.ts';
-import { tableOf } from '../definition/table-definition.ts';
+import { findNamed, type StoredTable } from '../definition/stored-table.ts';
+import { constrained, tableOf } from '../definition/table-definition.ts';
+import type { TableInfo } from '../definition/table-info.ts';
+import { validateConstraints } from './constraint-build.ts';
 import { finalColumn } from './rewrite-states.ts';
 
-/** Does nothing if the table exists. */
-export async function createWithDefaults(
-  client: TableClient,
-  definition: AnyDefinition,
-  defaults: Readonly<Record<string, unknown>>,
-): Promise<void> {
-  const table = tableOf(definition);
+/** A column that has a stored default keeps it. Functions and nulls are not stored. */
+export function withDefaults(table: StoredTable, defaults: PlainRow): StoredTable {
+  const constants = new Map(
+    Object.entries(defaults)
+      .filter(([_, value]) => value !== undefined && typeof value !== 'function')
+      .map(([name, value]) => [findNamed(table.columns, name), value]),
+  );
   const columns = table.columns.map((column) => {
     const { name, type } = column;
-    return Object.hasOwn(defaults, name)
-      ? finalColumn(column, { kind: 'add', name, type, default: defaults[name] })
-      : column;
+    if (!constants.has(column) || column.default !== undefined) return column;
+    return finalColumn(column, { kind: 'add', name, type, default: constants.get(column) });
   });
-  await client.transaction(async (txn) => {
-    if ((await readStored(txn, table.name)) === undefined) await createStored(txn, { ...table, columns });
-  });
+  return { ...table, columns };
+}
+
+/** Creates a table as `table.describe()` has described it. Does nothing if the table exists. */
+export async function createDescribed(
+  client: TableClient,
+  context: TxnContext,
+  { definition, defaults = {}, constraints = [] }: Pick<TableInfo, 'definition' | 'defaults' | 'constraints'>,
+): Promise<void> {
+  const rules = constraints.map(({ name, rule }) => ({ name, rule }));
+  const wanted = constrained(withDefaults(tableOf(definition), defaults), rules);
+  const table = await client.transaction(
+    async (txn) => (await readStored(txn, wanted.name)) ?? (await createLinked(txn, wanted)),
+  );
+  await validateConstraints(
+    client,
+    context,
+    table,
+    rules.map(({ name }) => name),
+    {},
+  );
 }
 
 /** What an upsert of a row would store. */

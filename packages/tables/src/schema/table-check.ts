@@ -1,15 +1,17 @@
 /**
  * The consistency check of a table: every index entry must match a row, every row must have its entry in each complete
- * index, and no two rows may share a unique value. Each batch is compared within one snapshot, so concurrent writers
+ * index, no two rows may share a unique value, and all constraints must hold. Each batch is compared within one snapshot, so concurrent writers
  * cause no false reports. A repair verifies each problem again under locks, and never changes a row.
  */
 import { latin1, toHex } from '@tessera/base';
 import { AbortedError, InvalidArgumentError } from '@tessera/client-core/errors';
 import { CALL_RULES, OptionCheck } from '@tessera/client-core/option-check';
 import { readExisting, readStored, tableHint } from '../catalog/catalog.ts';
-import type { TableClient } from '../catalog/table-client.ts';
+import type { TableContext } from '../catalog/table-context.ts';
 import { Layout, type Values } from '../definition/layout.ts';
+import type { ConstraintError } from '../definition/table-errors.ts';
 import { rangeOfPrefix } from '../definition/table-keys.ts';
+import { auditConstraints } from './constraint-build.ts';
 import { auditEntries, auditRows, batchesOf, correct, type IndexMismatch, type Reader } from './index-audit.ts';
 
 /** The number of problems of each kind that a result lists. All of them are counted and repaired. */
@@ -45,6 +47,9 @@ export interface TableProblem {
   readonly repaired: boolean;
 }
 
+/** A row that violates a check, a reference or an exclusion constraint. A repair cannot resolve it. */
+export interface ConstraintViolation extends Pick<ConstraintError, 'constraint' | 'kind' | 'key' | 'message'> {}
+
 /** The result of `table.check()`. */
 export interface TableCheck {
   /** The name of the table. */
@@ -63,12 +68,15 @@ export interface TableCheck {
   readonly problems: readonly TableProblem[];
   /** Indexes whose build has not finished. Queries do not use them, and they are not checked for missing entries. */
   readonly incompleteIndexes: readonly string[];
+  /** The number of violations of constraints. */
+  readonly violated: number;
+  /** The first 100 violations of constraints. */
+  readonly violations: readonly ConstraintViolation[];
 }
 
 /** Rejects with InvalidArgumentError if there is no such table. */
 export async function checkTable(
-  client: TableClient,
-  name: string,
+  { client, txn, live: { name } }: TableContext,
   options: TableCheckOptions = {},
 ): Promise<TableCheck> {
   OPTIONS.check('table.check', options);
@@ -94,7 +102,8 @@ export async function checkTable(
       );
     }
   }
-  let rows = 0;
+  let [rows, violated] = [0, 0];
+  const violations: ConstraintViolation[] = [];
   for await (const { snapshot, pairs } of batchesOf(client, rangeOfPrefix(layout.rowPrefix))) {
     rows += pairs.length;
     // An index that is dropped during the check loses its entries.
@@ -107,11 +116,16 @@ export async function checkTable(
       (keys) => snapshot.batchGet(keys),
       (read) => auditRows(read, layout, complete, rowKeys),
     );
+    if (stored.constraints === undefined) continue;
+    for (const { error, expired } of await auditConstraints(txn, stored, { snapshot, pairs }, () => true)) {
+      const { constraint, kind, key, message } = error;
+      if (expired === undefined && ++violated <= LISTED_MAX) violations.push({ constraint, kind, key, message });
+    }
   }
   const { found, repaired, problems } = report;
-  const ok = Object.values(found).reduce((sum, count) => sum + count) === repaired;
+  const ok = Object.values(found).reduce((sum, count) => sum + count) === repaired && violated === 0;
   const incompleteIndexes = layout.indexes.filter(({ state }) => state !== 'public').map((index) => index.name);
-  return { table: name, ok, rows, entries, found, repaired, problems, incompleteIndexes };
+  return { table: name, ok, rows, entries, found, repaired, problems, incompleteIndexes, violated, violations };
 }
 
 class Report {

@@ -8,10 +8,12 @@ import { AlreadyExistsError } from '@tessera/client-core/txn-errors';
 import { SNAPSHOT } from '../catalog/table-client.ts';
 import { runWrite, type TableContext, timeOf } from '../catalog/table-context.ts';
 import type { Column } from '../definition/column.ts';
+import { constraintsOf } from '../definition/constraints.ts';
 import type { Index } from '../definition/index-entry.ts';
 import { type Assignments, type Layout, type Omitted, type PlainRow, sizeBytesOf } from '../definition/layout.ts';
 import { findNamed } from '../definition/stored-table.ts';
 import type { UpsertOptions } from '../definition/table-options.ts';
+import { checkNewReferences } from './constraint-enforcer.ts';
 import { afterPendingQueries } from './pending-queries.ts';
 import { duplicate, REVISIT, type RowChange, readRowsAhead, type WriteResult, writeRows } from './row-writer.ts';
 import { findOwners, uniqueKeyOf } from './unique-scan.ts';
@@ -133,15 +135,18 @@ export class NewRows {
       : this.#changesByIndex(txn, this.#target, options, ahead);
   }
 
-  /** Inserts the rows without reading anything. The stores check in the commit that their unique keys are new. */
+  /** Inserts the rows without reading them. The stores check in the commit that their unique keys are new. */
   async #writeUnread(txn: Transaction, options: CallOptions): Promise<WriteResult> {
     const { live } = this.#context;
     if (this.#numbering !== undefined) await this.#numbering;
     const layout = await live.layout(options);
-    if (layout.unbuiltConstraints.length > 0) return await this.#readAndWrite(txn, options);
+    const constraints = layout.isConstrained ? constraintsOf(layout) : undefined;
+    if (layout.unbuiltConstraints.length > 0 || live.schema !== undefined || constraints?.exclusions.length)
+      return await this.#readAndWrite(txn, options);
     const indexes = layout.indexes.filter(({ state }) => state !== 'deleting');
     const outcomes = this.#rows.map((row) => {
       const after = layout.completed(undefined, layout.assign(undefined, row));
+      constraints?.checkRow(after);
       const handle = layout.handleOf(after);
       txn.putOwned(layout.checkedKey(layout.rowKey(handle)), layout.rowValue(after), true);
       if (layout.tracking !== undefined) txn.putOwned(concatBytes(layout.tracking.prefix, handle), REVISIT, false);
@@ -151,6 +156,7 @@ export class NewRows {
       }
       return { before: undefined, after, wasExpired: false };
     });
+    if (constraints?.references.length) await checkNewReferences({ txn, options }, live, layout, outcomes);
     const waiting = afterPendingQueries(this.#context.txn, txn, layout, outcomes, options);
     if (waiting !== undefined) await waiting;
     txn.limitCommit(layout, () => live.commitLimit(layout));

@@ -1,43 +1,22 @@
 /**
- * Writes rows and their index entries into a transaction, and enforces the primary key and unique constraints. A write
+ * Writes rows and their index entries into a transaction, and enforces all constraints. A write
  * reads before it changes anything, so two writes of one transaction must not overlap (`Transaction.enqueue`).
  */
-import { concatBytes, equalBytes, fromLatin1, latin1 } from '@tessera/base';
+import { concatBytes, equalBytes, fromLatin1 } from '@tessera/base';
 import type { BatchSizer, CallOptions, ReadKeys, Transaction } from '@tessera/client-core';
 import type { LiveTable } from '../catalog/live-table.ts';
 import type { Column } from '../definition/column.ts';
 import type { Index, IndexEntry } from '../definition/index-entry.ts';
 import type { Layout, Values } from '../definition/layout.ts';
 import { DuplicateRowError } from '../definition/table-errors.ts';
+import { ConstraintEnforcer } from './constraint-enforcer.ts';
 import { afterPendingQueries } from './pending-queries.ts';
-import { findCandidates, readForWrite, uniqueKeyOf } from './unique-scan.ts';
+import { PendingState } from './pending-state.ts';
+import { evictionOf, type RowChange, type RowOutcome, SKIP, type WriteResult } from './row-change.ts';
+import { withSchema } from './row-schema.ts';
+import { findCandidates, uniqueKeyOf } from './unique-scan.ts';
 
-export interface RowChange {
-  readonly handle: Uint8Array;
-  /** The keys of the unique entries that the change is known to need, which are read together with the row. */
-  readonly uniqueKeys?: readonly Uint8Array[] | undefined;
-  /**
-   * Returns the new row, undefined to delete it, or `SKIP` to leave it as it is. Throws to reject the whole write.
-   * `before` is undefined if the row does not exist or has expired.
-   */
-  after(layout: Layout, before: Values | undefined): Values | undefined | typeof SKIP;
-}
-
-export const SKIP = Symbol('skip');
-
-/** A row before and after a change. Both are undefined if the change was skipped. */
-export interface RowOutcome {
-  readonly before: Values | undefined;
-  readonly after: Values | undefined;
-  /** Whether the change deleted or replaced an expired row. */
-  readonly wasExpired: boolean;
-}
-
-export interface WriteResult {
-  readonly layout: Layout;
-  /** One outcome for each change. */
-  readonly outcomes: readonly RowOutcome[];
-}
+export { type RowChange, SKIP, type WriteResult };
 
 /** The value of a key that lists a row for a rewrite. */
 export const REVISIT: Uint8Array = Uint8Array.of(0);
@@ -55,7 +34,7 @@ interface EntryChange {
 
 /**
  * Applies the changes in order, and writes nothing if one of them fails. Rows expire as of `nowMs`. The result's `stored`
- * has the encoded rows that were read.
+ * has the encoded rows that were read. With `base`, the changes are a cascade, and are only added to that write.
  */
 export async function writeRows(
   txn: Transaction,
@@ -63,13 +42,14 @@ export async function writeRows(
   changes: readonly RowChange[],
   nowMs: number,
   options: CallOptions,
+  base?: PendingState,
 ): Promise<WriteResult & { readonly stored: readonly (Uint8Array | undefined)[] }> {
   let layout = await table.layout(options);
   /** The deletions of expired rows that hold unique values which the changes need. */
   let evictions: RowChange[] = [];
   for (;;) {
-    const state = new PendingState(txn, options);
-    const all = evictions.length === 0 ? changes : [...evictions, ...changes];
+    const state = new PendingState(txn, options, undefined, base);
+    let all = evictions.length === 0 ? changes : [...evictions, ...changes];
     const keys = all.map(({ handle }) => layout.rowKey(handle));
     const rows = await loadRows(state, all, keys);
     // Another client has added a column and already written to it. Rewriting the row with this layout would erase it.
@@ -77,6 +57,11 @@ export async function writeRows(
       const stale = layout;
       layout = await table.refresh(options);
       if (layout !== stale) continue;
+    }
+    if (table.schema !== undefined && base === undefined) {
+      const stored = rows.map((row, i) => row && layout.readRow(keys[i] as Uint8Array, row));
+      const visible = stored.map((row) => (row && layout.isExpired(row, nowMs) ? undefined : row));
+      all = await withSchema(table.schema, layout, all, visible);
     }
     const entries: EntryChange[] = [];
     const outcomes = stageRows(state, layout, all, keys, entries, nowMs);
@@ -90,6 +75,11 @@ export async function writeRows(
       await checkUnbuilt(state, layout, index, outcomes, nowMs, (rows) =>
         findCandidates(txn, table, layout, index, rows, options),
       );
+    }
+    if (layout.isConstrained && base === undefined) {
+      const stage = (other: LiveTable, more: readonly RowChange[]): Promise<WriteResult> =>
+        writeRows(txn, other, more, nowMs, options, state);
+      await new ConstraintEnforcer({ txn, state, nowMs, options, stage }).enforce(table, { layout, outcomes });
     }
     const waiting = afterPendingQueries(table.context, txn, layout, outcomes, options);
     if (waiting !== undefined) await waiting;
@@ -187,10 +177,6 @@ export async function deleteIfExpired(
   return deleted;
 }
 
-function evictionOf(handle: Uint8Array): RowChange {
-  return { handle, after: (_, before) => (before === undefined ? undefined : SKIP) };
-}
-
 /** Returns the handles of the expired rows that own one of the unique entries to be added. */
 async function expiredOwners(
   state: PendingState,
@@ -272,49 +258,4 @@ export function duplicate(layout: Layout, columns: readonly Column[], values: Va
 
 function areEqual(a: IndexEntry | undefined, b: IndexEntry | undefined): boolean {
   return a !== undefined && b !== undefined && equalBytes(a.key, b.key) && equalBytes(a.value, b.value);
-}
-
-/** The keys that one write has read, with its changes on top. The transaction receives the changes all at once. */
-class PendingState {
-  readonly #txn: Transaction;
-  readonly #stored = new Map<string, Uint8Array | undefined>();
-  readonly #written = new Map<string, Uint8Array | undefined>();
-
-  readonly #options: CallOptions;
-  readonly #ahead: ReadKeys | undefined;
-
-  constructor(txn: Transaction, options: CallOptions, ahead?: ReadKeys) {
-    this.#ahead = ahead;
-    this.#txn = txn;
-    this.#options = options;
-  }
-
-  get isPessimistic(): boolean {
-    return this.#txn.isPessimistic;
-  }
-
-  /** A pessimistic transaction locks the keys. An optimistic one detects conflicts on them when it commits. */
-  async load(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    if (keys.length === 0) return [];
-    const values = await readForWrite(this.#txn, keys, this.#options, this.#ahead);
-    for (const [i, key] of keys.entries()) this.#stored.set(latin1(key), values[i]);
-    return values;
-  }
-
-  isLoaded(key: Uint8Array): boolean {
-    return this.#stored.has(latin1(key));
-  }
-
-  get(key: Uint8Array): Uint8Array | undefined {
-    const name = latin1(key);
-    return this.#written.has(name) ? this.#written.get(name) : this.#stored.get(name);
-  }
-
-  set(key: Uint8Array, value: Uint8Array | undefined): void {
-    this.#written.set(latin1(key), value);
-  }
-
-  write(): Promise<void> {
-    return this.#txn.batchWrite(Array.from(this.#written, ([name, value]) => [fromLatin1(name), value] as const));
-  }
 }

@@ -9,13 +9,14 @@ import {
   type AnyDefinition,
   type AnyTable,
   type Client,
+  ConstraintError,
   DuplicateRowError,
   InvalidArgumentError,
   type TableInfo,
   TxnTooLargeError,
   UndeterminedError,
 } from '@tessera/client';
-import { createWithDefaults } from '@tessera/client/extension';
+import { createDescribed } from '@tessera/client/extension';
 import { fieldText, isJsonObject, notationFlagIn, shown } from '@tessera/file-formats';
 import { baseType, parseValue } from '@tessera/file-formats/table-values';
 import { existingTable, tablesNear } from '../../common/existing-table.ts';
@@ -37,7 +38,7 @@ interface TableImportOptions extends DatabaseOptions, RowOptions {
   readonly json?: boolean;
 }
 
-type Description = Pick<TableInfo, 'definition' | 'defaults'>;
+type Description = Pick<TableInfo, 'definition' | 'defaults' | 'constraints'>;
 
 export async function importTable(name: string, paths: readonly string[], options: TableImportOptions): Promise<void> {
   checkOptions(paths, options);
@@ -80,7 +81,8 @@ export async function importTable(name: string, paths: readonly string[], option
       const definition = given?.definition ?? (await (existing as AnyTable).describe()).definition;
       const source = checked ?? (await sourceOf({ definition, ...(defaults && { defaults }) }, existing, signal));
       if (options.dryRun === true) return;
-      if (stored === undefined && defaults !== undefined) await createWithDefaults(client, { definition, defaults });
+      if (stored === undefined && (given?.defaults ?? given?.constraints) !== undefined)
+        await createDescribed(client, { ...given, definition });
       const table = await (given === undefined ? client.table(name) : client.table(definition));
       await table.indexBuild?.done;
       await new RowWriter(client, table, options).writeAll(source, signal);
@@ -203,7 +205,9 @@ class RowWriter {
 }
 
 function isFaultOfRow(error: unknown): error is Error {
-  return error instanceof InvalidArgumentError || error instanceof DuplicateRowError;
+  return (
+    error instanceof InvalidArgumentError || error instanceof DuplicateRowError || error instanceof ConstraintError
+  );
 }
 
 function halvesOf(rows: readonly SourceRow[]): (readonly SourceRow[])[] {
@@ -234,11 +238,12 @@ function readDescription(path: string, name: string): Description {
           return [column, parseValue(column, type, text, () => {})];
         }),
       );
-    const stored = definition === parsed ? undefined : (parsed as Record<string, unknown>)['defaults'];
+    const { defaults: stored, constraints } = (definition === parsed ? {} : parsed) as Record<string, unknown>;
     const own = isJsonObject(definition['defaults']) && { defaults: valuesOf(definition['defaults']) };
     return {
       definition: { ...definition, ...own, name } as never,
       ...(isJsonObject(stored) && { defaults: valuesOf(stored) }),
+      ...(Array.isArray(constraints) && { constraints }),
     };
   }
   throw new UsageError(`${path} has no columns and primaryKey: write it with tessera ctl table describe --json`);
