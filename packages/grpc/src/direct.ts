@@ -46,12 +46,13 @@ export interface DirectReceiver {
   failed(error: GrpcError): void;
 }
 
-/** A forward scan of store keys. An empty end means unbounded. */
+/** A scan of store keys within one region. An empty end means unbounded. */
 export interface DirectScan {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
   readonly limit: number;
   readonly keyOnly: boolean;
+  readonly reverse: boolean;
   add(rows: ScannedRows): void;
 }
 

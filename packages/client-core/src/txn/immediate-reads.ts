@@ -5,7 +5,7 @@
  * HOT
  */
 
-import { compareBytes, isBeforeEnd, viewOf } from '@tessera/base';
+import { compareBytes, endsNoLater, isBeforeEnd, viewOf } from '@tessera/base';
 import type { DirectScan, ScannedRows } from '@tessera/grpc';
 import type { KeySpace } from '../common/key-space.ts';
 import type { ValueSlab } from '../common/value-slab.ts';
@@ -21,6 +21,8 @@ const KEYS_MAX = 64; // DRAWN: 2
 const BATCH_BYTES_MAX = 256 * 1024; // DRAWN: 500
 /** Scanning this many rows takes as long as one point read. */
 const ROWS_PER_CALL = 8;
+
+type ScanKind = Pick<DirectScan, 'keyOnly' | 'reverse'>;
 
 /** A region with its boundaries as store keys. */
 interface RegionRange extends StoreRange {
@@ -73,13 +75,15 @@ export class ImmediateReads {
     return undefined;
   }
 
-  /** Reads one page of a forward scan, or returns undefined if the store declines. */
-  page(range: StoreRange, limit: number, keyOnly: boolean, ts: bigint, options: CallOptions): Page | undefined {
+  /** Reads one page of a scan, or returns undefined if the store declines. A reverse scan must lie in one region. */
+  page(range: StoreRange, limit: number, kind: ScanKind, ts: bigint, options: CallOptions): Page | undefined {
     if (limit > ROWS_MAX) return undefined;
     const region = this.#locate(range.start, options);
+    if (region !== undefined && kind.reverse && !endsNoLater(range.end, (this.#recent as RegionRange).end))
+      return undefined;
     const store = region && this.#transport(region)?.immediate?.(Math.ceil(limit / ROWS_PER_CALL));
     if (region === undefined || store === undefined) return undefined;
-    const page = new PageBuilder(range, limit, keyOnly, this.#slab, this.#keys.start.length);
+    const page = new PageBuilder(range, limit, kind, this.#slab, this.#keys.start.length);
     const outcome = store.scan(region.context, page, ts);
     if (outcome === 'declined') {
       this.#recent = undefined;
@@ -125,16 +129,18 @@ class PageBuilder implements DirectScan {
   readonly end: Uint8Array;
   readonly limit: number;
   readonly keyOnly: boolean;
+  readonly reverse: boolean;
   readonly pairs: KvPair[] = [];
   readonly #slab: ValueSlab;
   /** The length of the keyspace prefix of a store key. */
   readonly #prefixLength: number;
 
-  constructor({ start, end }: StoreRange, limit: number, keyOnly: boolean, slab: ValueSlab, prefixLength: number) {
+  constructor({ start, end }: StoreRange, limit: number, kind: ScanKind, slab: ValueSlab, prefixLength: number) {
     this.start = start;
     this.end = end;
     this.limit = limit;
-    this.keyOnly = keyOnly;
+    this.keyOnly = kind.keyOnly;
+    this.reverse = kind.reverse;
     this.#slab = slab;
     this.#prefixLength = prefixLength;
   }

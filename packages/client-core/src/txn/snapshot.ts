@@ -278,15 +278,16 @@ export class Snapshot implements ReadMarks {
     const { reverse = false, keyOnly = false } = options;
     reportRead(this.#context.keys, range.start, range.end);
     const pageSize = Math.min(this.#context.core.batchSize(pagingOf(options).pageSize), limit);
+    const kind = { reverse, keyOnly };
     const steps = walk(
       this.#context.route,
       { range, reverse, limit, pageSize, snapshot: this },
       async (part, most, stop, pageBytes) => {
-        let page = reverse ? undefined : this.#immediate()?.page(part, most, keyOnly, this.#ts, options);
-        const pause = page === undefined && !reverse ? this.#immediate()?.nextIteration() : undefined;
+        let page = this.#immediate()?.page(part, most, kind, this.#ts, options);
+        const pause = page === undefined ? this.#immediate()?.nextIteration() : undefined;
         if (pause !== undefined) {
           await pause;
-          page = this.#immediate()?.page(part, most, keyOnly, this.#ts, options);
+          page = this.#immediate()?.page(part, most, kind, this.#ts, options);
         }
         this.#isMovable &&= page === undefined;
         if (page !== undefined) return page;
@@ -306,7 +307,7 @@ export class Snapshot implements ReadMarks {
     const { keys } = this.#context;
     for (let rest: StoreRange | undefined = { start: keys.storeKey(start), end: keys.storeKey(end) }; rest;) {
       const page: Page =
-        this.#immediate()?.page(rest, 1, true, this.#ts, NO_OPTIONS) ??
+        this.#immediate()?.page(rest, 1, FIRST_KEY, this.#ts, NO_OPTIONS) ??
         (await this.page(rest, FIRST_KEY, this.#context.operation('scan', NO_OPTIONS)));
       this.#isMovable = false;
       if (page.pairs[0] !== undefined) return page.pairs[0].key;

@@ -28,12 +28,13 @@ import type { TxnReadOptions } from './txn-reads.ts';
 /** A scan stops early after this many bytes, which bounds the time for which it blocks the event loop. */
 const SCAN_BYTES_MAX = 256 * 1024; // DRAWN: 200
 
-/** A forward scan of the user keys `[start, end)`, up to the end of the region. An empty end is unbounded. */
+/** A scan of the user keys `[start, end)`, up to the end of the region. An empty end is unbounded. */
 export interface ImmediateScan {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
   readonly limit: number;
   readonly keyOnly: boolean;
+  readonly reverse: boolean;
   /** Receives the rows in order. The block is borrowed for the call. */
   add(rows: Pick<RowBlock, 'keyBytes' | 'valueSources' | 'places' | 'count'>): void;
 }
@@ -126,7 +127,7 @@ export class ImmediateReads {
     const block = this.#block;
     const rows = new MvccRows(region.data, view, { keyOnly, onBlockedRow: 'report', expectedRows: limit, block });
     try {
-      rows.seekData(range.lower, range.upper, false);
+      rows.seekData(range.lower, range.upper, scan.reverse);
       for (let left = limit; left > 0 && rows.stats.processedBytes < SCAN_BYTES_MAX; left -= block.count) {
         if (rows.nextRows(left, true) === undefined) return 'complete';
         if (rows.failure !== undefined) return 'declined';
