@@ -38,7 +38,7 @@ for (const apiVersion of [1, 2] as const) {
           const [start, end] = [keyOf(from), prng.chance(0.2) ? undefined : keyOf(from + prng.pick([1, 10, 200]))];
           const [reverse, limit] = [prng.chance(0.7), prng.pick([1, 5, 300])];
           const keys = [...model.keys()].filter((key) => key >= start && key < (end ?? '~')).sort();
-          const pairs = await Array.fromAsync(snapshot.scan({ start, end, reverse, limit }));
+          const pairs = await Array.fromAsync(snapshot.scan({ start, ...(end && { end }), reverse, limit }));
           assert.deepEqual(
             pairs.map(({ key, value }) => [fromUtf8(key), fromUtf8(value)]),
             (reverse ? keys.reverse() : keys).slice(0, limit).map((key) => [key, model.get(key)]),
