@@ -16,7 +16,6 @@ import { type DagOptions, DagRun } from './dag.ts';
 import { DagStream, type StreamStep } from './dag-stream.ts';
 import { RangeScanner } from './executors/range-scanner.ts';
 import { KeyspaceRows, keyspaceOf, withKeyspace, withoutKeyspace } from './keyspace-rows.ts';
-import { stepRows } from './row-task.ts';
 
 /** `Request.tp`. */
 export const RequestType = { dag: 103, analyze: 104, checksum: 105 } as const;
@@ -135,7 +134,7 @@ function open(type: number, data: Uint8Array, options: DagOptions): CoprocessorR
       const budget = new Budget(reserve);
       const task = new Checksum(decodeMessage(tipb.ChecksumRequest, data), budget);
       const scanner = new RangeScanner(reader, ranges, false, false, budget);
-      return stepped(sliced(budget, () => stepRows(task, scanner, reader)));
+      return stepped(sliced(budget, () => task.step(scanner)));
     }
     default:
       throw new QueryError(`unsupported tp ${type}`);

@@ -1,4 +1,4 @@
-/** Tasks that read their ranges row by row and respond at the end: checksums and index statistics. */
+/** Tasks that read their ranges row by row and respond at the end, such as index statistics. */
 import type { Work } from '@tessera/datum/budget';
 import type { RangeScanner, RowReader } from './executors/range-scanner.ts';
 
