@@ -43,7 +43,14 @@ export class Checksum {
       const key = isRewritten ? this.#rewritten(keyBytes.subarray(places[at], places[at + 1])) : keyBytes;
       const start = isRewritten ? 0 : (places[at] as number);
       const end = isRewritten ? key.length : (places[at + 1] as number);
-      this.#sum.addParts(key, start, end, valueSources[at >> 2] as Uint8Array, places[at + 2] as number, places[at + 3] as number);
+      this.#sum.addParts(
+        key,
+        start,
+        end,
+        valueSources[at >> 2] as Uint8Array,
+        places[at + 2] as number,
+        places[at + 3] as number,
+      );
     }
   }
 

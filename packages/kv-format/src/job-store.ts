@@ -399,12 +399,6 @@ export class JobStore {
     return repeat?.jobId === id ? { scheduledMs: Math.round(repeat.at.calendarMs) } : {};
   }
 
-  /** Returns the current state of a job if it is still in the delivery that `claim` describes. */
-  async owned(reader: Reader, { id, state }: Claimed): Promise<JobRecord | undefined> {
-    const current = await this.records.get(reader, 'job', id);
-    return current?.token === state.token && current.attempts === state.attempts ? current : undefined;
-  }
-
   renew(txn: JobTransaction, id: string, old: JobRecord): void {
     assert(old.token !== null, 'only a delivery has a lease to renew');
     this.#schedule(txn, id, old, { ...old, dueMs: leaseEndMs(txn, this.policy.leaseMs) });
@@ -675,6 +669,11 @@ function identityOf(job: JobIdentity): JobIdentity {
   const identity: Record<string, unknown> = {};
   for (const name of IDENTITY) if (job[name] !== undefined) identity[name] = job[name];
   return (job.priority ?? 0) > 0 ? { ...identity, priority: job.priority as number } : identity;
+}
+
+/** Returns the current state of a job if it is still in the delivery that a claim has begun. */
+export function ifOwned(current: JobRecord | undefined, { state }: Claimed): JobRecord | undefined {
+  return current?.token === state.token && current.attempts === state.attempts ? current : undefined;
 }
 
 /** A retry that has used no attempt leaves only its error. */

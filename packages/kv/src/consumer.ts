@@ -16,9 +16,10 @@ import { holdProcess } from '@tessera/env/application';
 import type { JobStore } from '@tessera/kv-format';
 import { JobCancelledError, JobTimeoutError, PermanentJobError, RetryJobError } from './errors.ts';
 import { FULL_SCAN_INTERVAL_MS } from './idle-polls.ts';
-import { copyOf, type Delivery, type Job, takeJobs } from './job.ts';
+import { ackAll, copyOf, type Delivery, Job, takeJobs } from './job.ts';
 import { COUNT, checkArgument, checkOptions, DELAY, DURATION, FUNCTION, OptionCheck, type Rules } from './options.ts';
-import { type AutoScope, isClosed, traced } from './scope.ts';
+import { AutoScope, isClosed } from './scope.ts';
+import { traced } from './tracing.ts';
 
 /** Options of {@link Queue.consume}. */
 export interface ConsumeOptions {
@@ -83,6 +84,8 @@ export class Consumer<T> implements AsyncDisposable {
   readonly #running = new Set<Running>();
   readonly #done: Promise<void>;
   #isStopping = false;
+  /** The acknowledgments whose transaction begins in the next microtask. */
+  #acks: { readonly deliveries: Delivery[]; readonly done: Promise<void> } | undefined;
   /** The earliest due time of the jobs that this process has scheduled since the last claim began. */
   #notifiedMs = Infinity;
   #wake = (): void => {};
@@ -92,7 +95,7 @@ export class Consumer<T> implements AsyncDisposable {
     checkArgument('consume', 'the handler', handler, FUNCTION);
     checkOptions('consume', options, CONSUME);
     scope.context.closing.throwIfAborted();
-    this.#scope = scope;
+    this.#scope = new AutoScope(scope.context, { inBackground: true });
     this.#store = store;
     this.#handler = handler;
     scope.context.consumers.add(this);
@@ -213,7 +216,8 @@ export class Consumer<T> implements AsyncDisposable {
     // The claim was in flight when the consumer was stopped.
     if (this.#isStopping) finish({ kind: 'abandoned', error: undefined });
     else {
-      traced({ operation: 'queue.handle', key: [this.#store.name] }, async () => await this.#handler(job)).then(
+      const span = { operation: 'queue.handle', key: [this.#store.name] };
+      traced(this.#scope.context.tracer, span, async () => await this.#handler(job), delivery.claimed).then(
         (result) => finish(this.#outcomeOf(delivery, result)),
         (error: unknown) => finish({ kind: 'threw', error }),
       );
@@ -230,19 +234,36 @@ export class Consumer<T> implements AsyncDisposable {
     }
   }
 
+  /** Handlers that return at the same moment, such as short ones of one claim, share a transaction. None waits for another. */
+  async #ack(job: Job<unknown>, delivery: Delivery, result: unknown): Promise<void> {
+    // Results could exceed the size of a transaction together.
+    if (!this.#store.keepsResult(delivery.claimed.state)) {
+      if (this.#acks === undefined || this.#acks.deliveries.length === CLAIM_MAX) {
+        const deliveries: Delivery[] = [];
+        const done = Promise.resolve().then(() => {
+          if (this.#acks?.deliveries === deliveries) this.#acks = undefined;
+          return ackAll(this.#scope, this.#store, deliveries);
+        });
+        this.#acks = { deliveries, done };
+      }
+      this.#acks.deliveries.push(delivery);
+      await this.#acks.done;
+    }
+    // For a job that the shared transaction has skipped, this finds out why.
+    if (!delivery.isSettled) await job.ack({ result });
+  }
+
   async #settle(job: Job<T>, delivery: Delivery, outcome: Outcome): Promise<void> {
     const { report } = this.#scope.context;
     const { kind } = outcome;
     delivery.lease.end();
     if (kind === 'timed out' || (kind === 'threw' && isFailure(outcome.error))) report(outcome.error, job);
     let settling: Promise<void> | undefined;
-    if (!delivery.isSettled)
-      settling =
-        kind === 'returned'
-          ? job.ack({ result: outcome.result })
-          : kind === 'abandoned'
-            ? job.release()
-            : job.fail(outcome.error);
+    if (!delivery.isSettled) {
+      const own = new Job(this.#scope, delivery);
+      if (kind === 'returned') settling = this.#ack(own, delivery, outcome.result);
+      else settling = kind === 'abandoned' ? own.release() : own.fail(outcome.error);
+    }
     // This comes after the call above, so that a handler which reacts with `fail` or `ack` is too late.
     if (kind === 'timed out' || kind === 'abandoned') delivery.lease.interrupt(outcome.error);
     // If this fails, the lease expires and the job is delivered again.

@@ -56,6 +56,7 @@ import {
 import { Queue, type QueueOptions } from './queue.ts';
 import { type Attempt, type AutoScope, attemptOf, attempts, type Scope } from './scope.ts';
 import { sweep } from './sweeper.ts';
+import { traceTable } from './table-spans.ts';
 import { type WaitLockOptions, waitForLock } from './wait-for-lock.ts';
 import { KvWatch, type KvWatchOptions } from './watch.ts';
 
@@ -314,6 +315,12 @@ export class Database extends Entries implements AsyncDisposable {
     checkCall('table', arguments, 1);
     const { context } = this.#scope;
     const table = holding(await holdProcess(context.client.table(this.#qualified(definition) as string, options)));
+    if (context.tracer !== undefined)
+      traceTable(
+        table,
+        context.tracer,
+        typeof definition === 'string' ? definition : (definition as { name: string }).name,
+      );
     // An index build is pending work, whether or not the application awaits it.
     if (table.indexBuild !== undefined) {
       holdProcess(table.indexBuild.done).catch((error: unknown) => context.closing.aborted || context.report(error));

@@ -158,6 +158,7 @@ export type { Lock, TryLockOptions } from './lock.ts';
 export { type OpenOptions, open } from './open.ts';
 export type { DeadJob, EnqueueOptions, JobOptions, Queue, QueueOptions, RepeatOptions } from './queue.ts';
 export type { Schema, SchemaResult } from './schema.ts';
-export type { FailedJob, Span, TransactionHandle } from './scope.ts';
+export type { FailedJob, TransactionHandle } from './scope.ts';
+export type { Span } from './tracing.ts';
 export type { WaitLockOptions } from './wait-for-lock.ts';
 export type { KvChange, KvWatch, KvWatchOptions } from './watch.ts';

@@ -8,6 +8,7 @@ import {
   type Claimed,
   decodeValue,
   encodeValue,
+  ifOwned,
   type JobFailure,
   type JobRecord,
   type JobStore,
@@ -134,20 +135,18 @@ export class Job<T> {
   #settle(operation: string, change: Change): Promise<void> {
     return this.#change(operation, async (attempt, state) => {
       await change(attempt, state);
-      this.#delivery.ownedUntilMs = 0;
-      attempt.afterCommit.push(() => {
-        this.#delivery.isSettled = true;
-        this.#delivery.lease.end();
-      });
+      noteSettled(attempt, this.#delivery);
     });
   }
 
   async #change(operation: string, change: Change): Promise<void> {
     const { store, claimed } = this.#delivery;
+    const span = { operation, key: [store.name] };
     await this.#scope.write(
-      { operation, key: [store.name] },
+      span,
       async (attempt) => {
-        const state = await store.owned(attempt, claimed);
+        attempt.context.tracer?.noteJob(span, claimed);
+        const state = ifOwned(await store.records.get(attempt, 'job', this.id), claimed);
         if (state === undefined) throw this.#loss(attempt);
         await change(attempt, state);
       },
@@ -162,6 +161,30 @@ export class Job<T> {
     delivery.isSettled = true;
     return delivery.lease.cancelled();
   }
+}
+
+function noteSettled(attempt: Attempt, delivery: Delivery): void {
+  delivery.ownedUntilMs = 0;
+  attempt.afterCommit.push(() => {
+    delivery.isSettled = true;
+    delivery.lease.end();
+  });
+}
+
+/** Acknowledges jobs that keep no result, in one transaction. It skips the deliveries that have ended otherwise. */
+export async function ackAll(scope: AutoScope, store: JobStore, deliveries: readonly Delivery[]): Promise<void> {
+  const keys = deliveries.map(({ claimed }) => store.records.key('job', claimed.id));
+  const ack = async (attempt: Attempt): Promise<void> => {
+    const records = await attempt.source.batchGet(keys);
+    for (const [i, delivery] of deliveries.entries()) {
+      const record = records[i];
+      const state = ifOwned(record && decodeValue<JobRecord>(keys[i] as Uint8Array, record), delivery.claimed);
+      if (state === undefined) continue;
+      await store.complete(attempt, delivery.claimed, state, undefined);
+      noteSettled(attempt, delivery);
+    }
+  };
+  await scope.write({ operation: 'job.ack', key: [store.name] }, ack, keys);
 }
 
 /** Returns a copy of a result, or throws InvalidArgumentError if it cannot be stored. */
@@ -212,18 +235,20 @@ export function takeJobs<T>(
   { limit, fromMs, autoRenew }: { limit: number; fromMs: number; autoRenew: boolean },
 ): Promise<Taken<T>> {
   const { context } = scope;
+  const span = { operation: 'queue.take', key: [store.name] };
   const take = async (attempt: Attempt): Promise<Taken<T>> => {
     const { claimed: all, resumeMs, waitMs } = await store.claim(attempt, limit, fromMs);
     const jobs = all.map((claimed) => {
       const lease = new Lease(context, `job ${claimed.id} of the queue ${show(store.name)}`, store.policy.leaseMs);
       const delivery = { store, claimed, lease, isSettled: false, ownedUntilMs: claimed.state.dueMs };
       const job = new Job<T>(new AutoScope(context), delivery);
+      context.tracer?.noteJob(span, claimed);
       attempt.afterCommit.push(() => lease.start(autoRenew ? () => job.renew() : undefined));
       return { job, delivery };
     });
     return { jobs, resumeMs, waitMs };
   };
-  return scope.write({ operation: 'queue.take', key: [store.name] }, take, undefined, {
+  return scope.write(span, take, undefined, {
     expectedKey: store.advisoryKey,
     canSpread: true,
   });

@@ -86,6 +86,11 @@ export interface OpenOptions {
   readonly console?: boolean | ConsoleOptions | undefined;
   /** Receives the errors of background work, and those of queue handlers with their job. Default: a process warning. */
   readonly onError?: ((error: unknown, job?: FailedJob) => void) | undefined;
+  /**
+   * Creates OpenTelemetry spans for the calls on entries, locks, tables, transactions and jobs. It needs the package
+   * `@opentelemetry/api`, and uses the SDK that the application has registered. Default: false.
+   */
+  readonly tracing?: boolean | undefined;
   /** Cancels the opening. */
   readonly signal?: AbortSignal | undefined;
   /** @internal Replaces Node's clock, disk and network, for tests. */
@@ -113,6 +118,7 @@ const OPEN: Rules<OpenOptions> = {
   storeConfig: ANY,
   console: ANY,
   onError: FUNCTION,
+  tracing: FLAG,
   signal: SIGNAL,
   env: ANY,
 };
@@ -147,6 +153,10 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
   const app = await appOf(target, options);
   const namespace = app ?? 'default';
   const layout = new Layout(namespace);
+  const endpoint = target.kind === 'cluster' ? target.endpoints?.[0] : undefined;
+  const tracer = options.tracing
+    ? new (await import('./opentelemetry.ts')).OpenTelemetryTracer(namespace, endpoint)
+    : undefined;
   const env = withScheduler(options.env ?? createApplicationEnv(target.kind !== 'cluster'));
   const report = reporter(options.onError);
   const { client, hasEntries } = await holdProcess(
@@ -170,6 +180,7 @@ export async function open(...args: readonly unknown[]): Promise<Database> {
     consumers: new Set(),
     idlePolls: new IdlePolls(clock, () => scope.reader()),
     lockLines: new LockLines(),
+    tracer,
   });
   const { sweeper } = scope.context.services;
   sweeper.reportTo(report);

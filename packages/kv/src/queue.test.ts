@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { channel } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { mock, test } from 'node:test';
@@ -13,6 +14,7 @@ import {
   LeaseLostError,
   open,
   PermanentJobError,
+  type Span,
 } from './index.ts';
 import { startScenarios } from './testing/scenarios.ts';
 
@@ -57,6 +59,27 @@ scenario('queue: a cancellation is distinguished from a job that was settled or 
   await (await queue.take())?.ack();
   await assert.rejects(expired.ack(), { name: 'LeaseLostError' });
 });
+
+scenario(
+  'queue: handlers that return together share a transaction, which skips a cancelled job',
+  async (db, another) => {
+    const queue = db.queue('q');
+    const ids = await Promise.all([1, 2, 3, 4].map((value) => queue.enqueue(value)));
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const consumer = queue.consume(() => promise, { concurrency: 4 });
+    await pause(100);
+    await (await another()).queue('q').cancel(`${ids[1]}`);
+    const operations: string[] = [];
+    const start = channel('tracing:tessera-kv:start');
+    const note = (span: unknown): void => void operations.push((span as Span).operation);
+    start.subscribe(note);
+    resolve();
+    await consumer.stop();
+    start.unsubscribe(note);
+    // The second call finds out that the job was cancelled.
+    assert.deepEqual([operations, await db.queues()], [['job.ack', 'job.ack'], []]);
+  },
+);
 
 scenario('queue: a handler that times out fails its attempt and frees its slot', async (db) => {
   const queue = db.queue('q', { maxAttempts: 1 });

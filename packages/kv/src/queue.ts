@@ -43,6 +43,7 @@ import {
 } from './options.ts';
 import { encodeValid, type Schema } from './schema.ts';
 import { AutoScope, attemptOf, readTsOf, reserveRecord, type Scope, type TransactionHandle } from './scope.ts';
+import { traced } from './tracing.ts';
 
 /**
  * Settings that are stored with a job. Those of `enqueue` or `repeat` override those of the producer's `db.queue`. If neither
@@ -170,9 +171,22 @@ export class Queue<Value = unknown, Input = Value> {
     const record = encodeValid(this.#options.schema, value, () => `the queue ${show(name)}`);
     using _ = reserveRecord(this.#scope, record);
     const delayMs = Math.ceil(options.delayMs ?? 0);
+    const { tracer } = this.#scope.context;
+    const span = { operation: 'queue.enqueue', key: [name] };
     return await this.#scope.write(
-      { operation: 'queue.enqueue', key: [name] },
-      async (attempt) => this.#store.enqueue(attempt, await record, delayMs, identity, rerun),
+      span,
+      async (attempt) => {
+        const trace = tracer?.headersOf(span);
+        const id = await this.#store.enqueue(
+          attempt,
+          await record,
+          delayMs,
+          trace ? { ...identity, trace } : identity,
+          rerun,
+        );
+        tracer?.noteJob(span, id);
+        return id;
+      },
       dedupeKey === undefined ? undefined : [records.key('unique', dedupeKey)],
       undefined,
       (read) => this.#store.holderOf(read, dedupeKey),
@@ -195,7 +209,11 @@ export class Queue<Value = unknown, Input = Value> {
     checkOptions('result', options, RESULT);
     if (!(this.#scope instanceof AutoScope))
       throw new InvalidArgumentError('result cannot be part of a transaction; call it after the commit, or use get');
-    return (await waitForResult(this.#scope.context, this.#store, id, () => this.get(id), options)) as Result;
+    const { context } = this.#scope;
+    const { name } = this.#store;
+    const polled = new Queue(new AutoScope(context, { inBackground: true }), name, {});
+    const wait = () => waitForResult(context, this.#store, id, () => polled.get(id), options);
+    return (await traced(context.tracer, { operation: 'queue.result', key: [name] }, wait)) as Result;
   }
 
   /**

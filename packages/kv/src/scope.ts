@@ -5,7 +5,6 @@
  * The only clock for expiry is the database's steady time at the snapshot's or transaction's timestamp.
  */
 
-import { tracingChannel } from 'node:diagnostics_channel';
 import { isError, type KeySpan } from '@tessera/base';
 import {
   type Client,
@@ -27,32 +26,12 @@ import {
 } from '@tessera/client/extension';
 import type { Clock } from '@tessera/env';
 import { holdProcess } from '@tessera/env/application';
-import {
-  deleteRecord,
-  type JobTransaction,
-  type KeyPart,
-  type Layout,
-  putRecord,
-  type Reader,
-} from '@tessera/kv-format';
+import { deleteRecord, type JobTransaction, type Layout, putRecord, type Reader } from '@tessera/kv-format';
 import type { IdlePolls } from './idle-polls.ts';
 import type { LockLines } from './lock-lines.ts';
 import { checkArity } from './options.ts';
 import { isValidating } from './schema.ts';
-
-/** The context of the events on the `tessera-kv` tracing channel of `node:diagnostics_channel`. */
-export interface Span {
-  /** The name of the operation, such as `get`, `transaction` or `queue.enqueue`. */
-  readonly operation: string;
-  /** The key, prefix, lock name or queue name, if the operation has exactly one. */
-  readonly key?: readonly KeyPart[] | undefined;
-}
-
-const channel = tracingChannel<Span>('tessera-kv');
-
-export function traced<T>(span: Span, work: () => Promise<T>): Promise<T> {
-  return channel.hasSubscribers ? channel.tracePromise(work, span) : work();
-}
+import { type Span, type Tracer, traced } from './tracing.ts';
 
 /** The job that `onError` receives with an error of its handler or of its acknowledgment. */
 export interface FailedJob {
@@ -81,6 +60,8 @@ export interface Context {
   readonly idlePolls: IdlePolls;
   /** The calls of this handle that wait for locks, which learn of its releases without polling. */
   readonly lockLines: LockLines;
+  /** Present with the option `tracing`. */
+  readonly tracer: Tracer | undefined;
 }
 
 /** A consumer in this process, which learns of this handle's commits without polling. */
@@ -116,9 +97,12 @@ const ATTEMPTS = 50;
 
 export class AutoScope implements Scope {
   readonly context: Context;
+  readonly #tracer: Tracer | undefined;
 
-  constructor(context: Context) {
+  /** Calls that the handle makes `inBackground`, such as polls, get no spans from the tracer. */
+  constructor(context: Context, { inBackground = false } = {}) {
     this.context = context;
+    this.#tracer = inBackground ? undefined : context.tracer;
   }
 
   /** In a callback, the writes of this scope are rejected. */
@@ -127,7 +111,7 @@ export class AutoScope implements Scope {
   }
 
   read<T>(span: Span, work: (reader: Reader) => Promise<T>, keys?: readonly Uint8Array[]): Promise<T> {
-    return holdProcess(traced(span, async () => await work(await this.readerOf(span.operation, keys))));
+    return holdProcess(traced(this.#tracer, span, async () => await work(await this.readerOf(span.operation, keys))));
   }
 
   scan(span: Span, work: (reader: Reader) => Promise<void>, range: KeySpan, first: Reader | undefined): Promise<void> {
@@ -135,7 +119,7 @@ export class AutoScope implements Scope {
       if (first !== undefined) this.context.services.closed.throwIfAborted();
       await work(first ?? (await this.readerOf(span.operation, [range])));
     };
-    return holdProcess(traced(span, read));
+    return holdProcess(traced(this.#tracer, span, read));
   }
 
   /** Returns a snapshot that has the writes of `keys` that were called earlier, and no later ones. */
@@ -171,8 +155,13 @@ export class AutoScope implements Scope {
     // The application's transaction names no keys, so it waits for the earlier writes when it commits.
     const isOrdered = span.operation === 'transaction' && keys === undefined && !isValidating();
     const commit = (call: RunOptions['call']): Promise<T> =>
-      this.#commit(work, { maxAttempts: ATTEMPTS, expectedKey: keys?.[0], call, isolation, ...options }, isOrdered);
-    return holdProcess(traced(span, () => this.#inOrder(span.operation, 'write', keys, commit)));
+      this.#commit(
+        span,
+        work,
+        { maxAttempts: ATTEMPTS, expectedKey: keys?.[0], call, isolation, ...options },
+        isOrdered,
+      );
+    return holdProcess(traced(this.#tracer, span, () => this.#inOrder(span.operation, 'write', keys, commit)));
   }
 
   /**
@@ -198,10 +187,16 @@ export class AutoScope implements Scope {
     return await holdProcess(isValidating() ? run() : order.runBatches(range, run));
   }
 
-  async #commit<T>(work: (attempt: Attempt) => Promise<T>, options: RunOptions, isOrdered: boolean): Promise<T> {
+  async #commit<T>(
+    span: Span,
+    work: (attempt: Attempt) => Promise<T>,
+    options: RunOptions,
+    isOrdered: boolean,
+  ): Promise<T> {
     const { client, internal } = this.context;
     const { attempt, result } = await internal.transaction(
       async (txn) => {
+        this.#tracer?.noteAttempt(span);
         const attempt = new Attempt(this.context, txn);
         const result = await work(attempt);
         await attempt.finish();
@@ -269,7 +264,7 @@ export class Attempt implements Scope, JobTransaction {
         new TransactionEndedError(this.source.startTs, 'finished; await every call in its callback'),
       );
     }
-    const result = traced(span, () => run((this.#queue ??= newStepQueue(this.source))));
+    const result = traced(this.context.tracer, span, () => run((this.#queue ??= newStepQueue(this.source))));
     // The public methods track the writes (`trackWrites`).
     return isWrite ? result : this.source.trackRead(result);
   }
