@@ -50,7 +50,7 @@ export { InternalClient } from './txn/internal-client.ts';
 export { keyFailure, type Lock } from './txn/key-errors.ts';
 export type { Operation } from './txn/operation.ts';
 export { PipelinedTransaction } from './txn/pipelined-transaction.ts';
-export { DAG_REQUEST } from './txn/plan-ranges.ts';
+export { cutRanges, DAG_REQUEST } from './txn/plan-ranges.ts';
 export { gatherPlan, walkPlan } from './txn/plan-walk.ts';
 export { type RangeFence, withRangeFence } from './txn/range-fence.ts';
 export type { RepeatableQuery } from './txn/read-validator.ts';

@@ -64,12 +64,32 @@ tableTest('query: an index serves orderBy, limit and cursors without reading oth
   assert.deepEqual(idsOf((await merged.page({ limit: 3 })).rows), [300, 299, 298]);
   assert.equal(planned.mock.callCount(), 0);
 
-  const plan = { access: 'index', index: 'byStatus', restricted: ['status'], ranges: 1, sort: 'none' };
-  assert.deepEqual(await newest.limit(3).explain(), plan);
-  assert.deepEqual(await merged.limit(3).explain(), { ...plan, ranges: 2, sort: 'merge' });
+  const planOf = async (query: Pick<typeof newest, 'explain'>) => {
+    const { access, index, restricted, ranges, sort, keysRead, rowsReturned } = await query.explain({ analyze: true });
+    return { access, index, restricted, ranges, sort, keysRead, rowsReturned };
+  };
+  const plan = {
+    access: 'index',
+    index: 'byStatus',
+    restricted: ['status'],
+    ranges: 1,
+    sort: 'none',
+    keysRead: 6,
+    rowsReturned: 3,
+  };
+  assert.deepEqual(await planOf(newest.limit(3)), plan);
+  assert.deepEqual(await planOf(merged.limit(3)), { ...plan, ranges: 2, sort: 'merge', keysRead: 9 });
   assert.equal((await issues.filter({ id: 3, status: 'open' }).explain()).access, 'primary key');
-  const scan = { access: 'full scan', index: undefined, restricted: [], ranges: 1, sort: 'top-n' };
-  assert.deepEqual(await issues.orderBy('views').limit(1).explain(), scan);
+  const scan = {
+    access: 'full scan',
+    index: undefined,
+    restricted: [],
+    ranges: 1,
+    sort: 'top-n',
+    keysRead: 300,
+    rowsReturned: 1,
+  };
+  assert.deepEqual(await planOf(issues.orderBy('views').limit(1)), scan);
 });
 
 tableTest('page: cursors visit every row once in any order, and foreign cursors are rejected', async (client) => {

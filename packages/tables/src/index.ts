@@ -65,8 +65,10 @@ export type {
   StepOptions,
   UpdateRowsOptions,
 } from './migration/migration-types.ts';
-export type { Aggregate, Aggregates, GroupRow, NumericName, Result, Results } from './query/aggregate.ts';
-export type { Direction, JoinColumns, PageOptions, Query, QueryPlan, RowPage, Selection } from './query/query.ts';
+export type { Aggregate, Aggregates, GroupKey, GroupRow, NumericName, Result, Results } from './query/aggregate.ts';
+export type { PlanAccess, PlanEstimate, QueryPlan } from './query/explain.ts';
+export type { Direction, GroupOptions } from './query/group-selection.ts';
+export type { ExplainOptions, JoinColumns, PageOptions, Query, RowPage, Selection } from './query/query.ts';
 export type { IndexBuild } from './schema/index-build.ts';
 export type { ConstraintViolation, TableCheck, TableCheckOptions, TableProblem } from './schema/table-check.ts';
 export type { RowChange, TableChange, TableWatch, TableWatchOptions } from './table-watch.ts';

@@ -1,6 +1,6 @@
 /** Aggregation. Each region returns partial aggregates of its rows, and the client merges them. */
 
-import { fromLatin1, latin1 } from '@tessera/base';
+import { fromLatin1, isPlain, latin1 } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 import {
@@ -18,14 +18,16 @@ import {
   writeKeyDatum,
 } from '@tessera/datum';
 import * as tipb from '@tessera/proto/tipb';
-import { type Column, safeNumber } from '../definition/column.ts';
+import { Column, safeNumber } from '../definition/column.ts';
 import type { Term } from '../definition/condition.ts';
 import type { ColumnName, Columns, ValueOf } from '../definition/definition.ts';
 import type { Layout, Values } from '../definition/layout.ts';
-import { constantOne, TablePlan, typeOf } from '../read/plan.ts';
+import { candidatesOf } from '../read/candidates.ts';
+import { COUNT, countOfRows, type TablePlan, typeOf } from '../read/plan.ts';
 import { readRepeatably } from '../read/repeatable.ts';
 import type { RowSource } from '../read/row-source.ts';
-import { accessOf, readPartials } from '../read/table-read.ts';
+import { openReader, plannerOf, type RowQuery, readAll, readPartials } from '../read/table-read.ts';
+import { type GroupSelection, GroupSelector } from './group-selection.ts';
 
 const { ExecType, ExprType } = tipb;
 
@@ -60,17 +62,33 @@ export type Result<C extends Columns, A> = A extends 'count'
 
 export type Results<C extends Columns, A extends Aggregates<C>> = { -readonly [Name in keyof A]: Result<C, A[Name]> };
 
-export type GroupRow<C extends Columns, G extends readonly ColumnName<C>[], A extends Aggregates<C>> = {
-  -readonly [Name in G[number]]: ValueOf<C[Name]>;
+type TimeName<C extends Columns> = { [N in ColumnName<C>]: C[N] extends `date${string}` ? N : never }[ColumnName<C>];
+
+/** A column, or the day (`2027-01-31`) or month (`2027-01`) of a `date` or `datetime` column in UTC. */
+export type GroupKey<C extends Columns> =
+  ColumnName<C> | { readonly day: TimeName<C> } | { readonly month: TimeName<C> };
+
+export type GroupRow<C extends Columns, G extends readonly GroupKey<C>[], A extends Aggregates<C>> = {
+  -readonly [Key in G[number] as Key extends string ? Key : keyof Key]: Key extends keyof C
+    ? ValueOf<C[Key]>
+    : string | (ValueOf<C[Key[keyof Key] & keyof C]> & null);
 } & Results<C, A>;
 
-const COUNT = new FieldType({ type: ColumnType.LongLong });
+const PERIODS: ReadonlyMap<string, string> = new Map([
+  ['day', '%Y-%m-%d'],
+  ['month', '%Y-%m'],
+]);
 const DECIMAL = new FieldType({ type: ColumnType.NewDecimal, length: 65 });
 const REAL = new FieldType({ type: ColumnType.Double, length: 23, decimal: -1 });
 
 /** One aggregate: the expression for the stores, how to merge partial results, and how to convert the final one. */
 interface Fold {
-  readonly expression: tipb.ExprInit;
+  readonly column: Column | undefined;
+  /** A column type that holds every result. */
+  readonly spelled: string;
+  /** For `min` and `max`, the direction in which the result comes first. */
+  readonly isDescending?: boolean;
+  expression(plan: TablePlan): tipb.ExprInit;
   readonly types: readonly FieldType[];
   merge(a: Values, b: Values): Values;
   result(parts: Values): unknown;
@@ -88,34 +106,42 @@ const addCounts: Combine = (a, b) => (a as bigint) + (b as bigint);
 
 function countFold(): Fold {
   return {
-    expression: { tp: ExprType.Count, children: [constantOne()], fieldType: typeOf(COUNT) },
+    column: undefined,
+    spelled: 'real',
+    expression: countOfRows,
     types: [COUNT],
     merge: ([a], [b]) => [combined(addCounts, a, b)],
     result: ([count]) => safeNumber((count ?? 0n) as bigint),
   };
 }
 
-function extremumFold(plan: TablePlan, column: Column, sign: 1 | -1): Fold {
+function extremumFold(column: Column, sign: 1 | -1): Fold {
   const order = orderOf(column.type);
   const tp = sign === 1 ? ExprType.Max : ExprType.Min;
   const further: Combine = (a, b) => (order(b, a) * sign > 0 ? b : a);
   return {
-    expression: { tp, children: [plan.ref(column)], fieldType: typeOf(column.type) },
+    column,
+    spelled: column.spelled.replace(/\??$/, '?'),
+    isDescending: sign === 1,
+    expression: (plan) => ({ tp, children: [plan.ref(column)], fieldType: typeOf(column.type) }),
     types: [column.type],
     merge: ([a], [b]) => [combined(further, a, b)],
     result: ([value]) => column.fromStored(value ?? null),
   };
 }
 
-function sumFold(plan: TablePlan, column: Column, isAverage: boolean): Fold {
+function sumFold(column: Column, isAverage: boolean): Fold {
   if (!column.isNumeric)
     throw new InvalidArgumentError(`column ${column.name} is not numeric, so it has no sum or average`);
   const isReal = column.type.evalType === 'Real';
   const type = isReal ? REAL : DECIMAL;
   const add = (isReal ? REALS : DECIMALS).add as Combine;
+  const isExact = column.isInteger ? column.spelled.startsWith('bigint') && !isAverage : !isReal;
   const tp = isAverage ? ExprType.Avg : ExprType.Sum;
   return {
-    expression: { tp, children: [plan.ref(column)], fieldType: typeOf(type) },
+    column,
+    spelled: isExact ? `decimal(65,${Math.min(30, column.type.decimal + (isAverage ? 4 : 0))})?` : 'real?',
+    expression: (plan) => ({ tp, children: [plan.ref(column)], fieldType: typeOf(type) }),
     types: isAverage ? [COUNT, type] : [type],
     merge: (a, b) => [...(isAverage ? [combined(addCounts, a[0], b[0])] : []), combined(add, a.at(-1), b.at(-1))],
     result: (parts) => {
@@ -134,7 +160,7 @@ function sumFold(plan: TablePlan, column: Column, isAverage: boolean): Fold {
   };
 }
 
-function foldOf(layout: Layout, plan: TablePlan, wanted: Aggregate<Columns>): Fold {
+function foldOf(layout: Layout, wanted: Aggregate<Columns>): Fold {
   if (wanted === 'count') return countFold();
   const entries = Object.entries(typeof wanted === 'object' ? (wanted ?? {}) : {});
   const [name = '', column = ''] = entries[0] ?? [];
@@ -142,39 +168,75 @@ function foldOf(layout: Layout, plan: TablePlan, wanted: Aggregate<Columns>): Fo
     const forms = "'count', or one of { sum }, { avg }, { min } and { max } with a column";
     throw new InvalidArgumentError(`invalid aggregate ${show(wanted)}: expected ${forms}`);
   }
-  if (name === 'sum' || name === 'avg') return sumFold(plan, layout.column(column), name === 'avg');
-  return extremumFold(plan, layout.column(column), name === 'max' ? 1 : -1);
+  if (name === 'sum' || name === 'avg') return sumFold(layout.column(column), name === 'avg');
+  return extremumFold(layout.column(column), name === 'max' ? 1 : -1);
 }
 
 export interface Grouping {
-  /** The names of the grouping columns. */
-  readonly groups: readonly string[];
+  readonly groups: readonly GroupKey<Columns>[];
   readonly aggregates: Aggregates<Columns>;
+  readonly selection: GroupSelection | undefined;
+}
+
+/** What the rows are grouped by: the column that it reads, and the column that describes its values. */
+interface Group {
+  readonly source: Column;
+  readonly column: Column;
+  expression(plan: TablePlan): tipb.ExprInit;
+}
+
+function groupOf(layout: Layout, key: unknown, place: number): Group {
+  if (!isPlain(key)) {
+    const source = layout.column(key as string);
+    return {
+      source,
+      column: new Column(0, source.name, source.spelled, place),
+      expression: (plan) => plan.ref(source),
+    };
+  }
+  const [[period = '', name] = [], ...others] = Object.entries(key);
+  const pattern = PERIODS.get(period);
+  if (pattern === undefined || others.length > 0)
+    throw new InvalidArgumentError(
+      `groupBy: expected a column name, { day: column } or { month: column }, not ${show(key)}`,
+    );
+  const source = layout.column(name as string);
+  if (source.type.evalType !== 'DateTime')
+    throw new InvalidArgumentError(`groupBy: column ${source.name} is ${source.spelled}, so it has no ${period}`);
+  const column = new Column(0, period, 'text?', place);
+  return { source, column, expression: (plan) => plan.formatted(source, pattern, column.type) };
 }
 
 /** Returns one result per group, sorted by group. Without `groups` there is exactly one result. */
-export async function aggregate(
-  source: RowSource,
-  terms: readonly Term[],
-  { groups, aggregates }: Grouping,
-): Promise<object[]> {
-  const { layout } = source;
-  const plan = new TablePlan(layout);
-  const access = accessOf(source, { terms, ordering: [], limit: Number.POSITIVE_INFINITY });
-  plan.filter(source.withUnexpired(access.terms));
-  const folds = Object.values(aggregates).map((wanted) => foldOf(layout, plan, wanted));
-  const columns = groups.map((name) => layout.column(name));
-  const groupBy = columns.map((column) => plan.ref(column));
-  const aggFunc = folds.map(({ expression }) => expression);
-  plan.add({ tp: ExecType.TypeAggregation, aggregation: { groupBy, aggFunc } });
+export async function aggregate(source: RowSource, terms: readonly Term[], grouping: Grouping): Promise<object[]> {
+  const { layout, work } = source;
+  const names = Object.keys(grouping.aggregates);
+  const folds = Object.values(grouping.aggregates).map((wanted) => foldOf(layout, wanted));
+  const groups = grouping.groups.map((key, place) => groupOf(layout, key, place));
+  const extrema = groups.length === 0 && grouping.selection === undefined && extremaOf(source, terms, folds);
+  if (extrema) return [Object.fromEntries((await extrema).map((value, i) => [names[i], value]))];
+  const columns = groups.map(({ column }) => column);
+  const results = folds.map(({ spelled }, i) => new Column(0, names[i] as string, spelled, columns.length + i));
+  const clash = groups.find(
+    (group, i) =>
+      isPlain(grouping.groups[i]) &&
+      [...columns, ...results].some((other) => other !== group.column && other.name === group.column.name),
+  );
+  if (clash !== undefined)
+    throw new InvalidArgumentError(`groupBy: two properties of a result have the name "${clash.column.name}"`);
+  const selector = grouping.selection && new GroupSelector([...columns, ...results], grouping.selection);
+  const finish = (plan: TablePlan): void => {
+    const [groupBy, aggFunc] = [groups.map((one) => one.expression(plan)), folds.map((one) => one.expression(plan))];
+    plan.add({ tp: ExecType.TypeAggregation, aggregation: { groupBy, aggFunc } });
+  };
   const types = [...folds.flatMap((fold) => fold.types), ...columns.map(({ type }) => type)];
-  const found = await readRepeatably(source, (one) =>
-    mergeGroups(one, readPartials(one, access, plan, types), types, folds, columns),
+  const read = [...groups.map((group) => group.source), ...folds.flatMap(({ column }) => column ?? [])];
+  const plan = plannerOf({ terms, ordering: [], limit: Number.POSITIVE_INFINITY, columns: read });
+  const found = await readRepeatably(source, async (one) =>
+    mergeGroups(one, readPartials(one, await plan(one), finish, types), types, folds, columns),
   );
   if (columns.length === 0 && found.size === 0) found.set('', '');
-  const { work } = source;
-  const names = Object.keys(aggregates);
-  const results: object[] = [];
+  const rows: Record<string, unknown>[] = [];
   for await (const slice of work.slices(await work.sorted([...found.keys()], (a, b) => (a < b ? -1 : 1)))) {
     for (const name of slice) {
       const row = decoded(found.get(name) as string, types);
@@ -185,10 +247,31 @@ export async function aggregate(
         ...columns.map((column, i) => [column.name, column.fromStored(keys[i] ?? null)]),
         ...folds.map((fold, i) => [names[i], fold.result(parts[i] as Values)]),
       ];
-      results.push(Object.fromEntries(entries) as object);
+      rows.push(Object.fromEntries(entries) as Record<string, unknown>);
     }
   }
-  return results;
+  return selector === undefined ? rows : await selector.select(work, rows);
+}
+
+/** If all aggregates are minima and maxima of columns by which a key is ordered, each is the first row of a query. */
+function extremaOf(source: RowSource, terms: readonly Term[], folds: readonly Fold[]): Promise<unknown[]> | undefined {
+  const queries: RowQuery[] = [];
+  for (const { column, isDescending } of folds) {
+    if (column === undefined || isDescending === undefined) return undefined;
+    const hasValue: Term = { kind: 'not', term: { kind: 'test', column, operator: 'is null', values: [] } };
+    const ordering = [{ column, isDescending }];
+    const query = { terms: column.isNullable ? [...terms, hasValue] : terms, ordering, limit: 1, columns: [column] };
+    const { accesses, union = [] } = candidatesOf(source, query);
+    if (![...accesses, ...union.flatMap((branch) => branch.accesses)].some(({ stopsEarly }) => stopsEarly))
+      return undefined;
+    queries.push(query);
+  }
+  return Promise.all(
+    queries.map(async (query, i) => {
+      const [row] = await readAll(openReader(source, query));
+      return (folds[i] as Fold).result([row?.[query.columns?.[0]?.place ?? 0] ?? null]);
+    }),
+  );
 }
 
 /** The estimated heap size of a group without its bytes: two strings, its places in a map and a sort, and its result. */

@@ -12,8 +12,11 @@ import { ClientError } from '@tessera/client-core/errors';
 import { SNAPSHOT } from '../catalog/table-client.ts';
 import { openSource, type TableContext } from '../catalog/table-context.ts';
 import { isSimple, matches, type Term, termsOf } from '../definition/condition.ts';
+import type { Index } from '../definition/index-entry.ts';
 import { type Assignments, Increment, type Layout, type Values } from '../definition/layout.ts';
-import { chooseAccess } from '../read/access.ts';
+import type { Access } from '../read/access.ts';
+import { accessesOf } from '../read/candidates.ts';
+import { restrictionsOf } from '../read/restrictions.ts';
 import { openReader, readAll } from '../read/table-read.ts';
 import { addPendingQuery } from '../write/pending-queries.ts';
 
@@ -69,13 +72,16 @@ function keysOf(query: Selected, kind: 'read' | 'write', options: CallOptions): 
   try {
     const layout = query.context.live.cachedLayout;
     const terms = termsOf({ and: query.conditions }, layout);
-    const shape = { terms, ordering: [], isLimited: false };
-    const { path, groups } = chooseAccess(layout, [], shape);
-    if (terms.length > 0 && path.equalities === 0 && !path.hasRange) return [];
-    const ranges = groups.flat().map((range) => (path.arePoints ? range.start : range));
+    const restrictions = restrictionsOf(terms);
+    const accessesBy = (indexes: readonly Index[]): Access[] => {
+      const table = { layout, indexes, hasWrites: false, withUnexpired: () => terms };
+      return accessesOf(table, { terms, ordering: [], limit: Number.POSITIVE_INFINITY }, restrictions, []);
+    };
+    const access = accessesBy([])[0] as Access;
+    if (terms.length > 0 && access.touched.length === 0) return [];
+    const ranges = access.ranges.map((range) => (access.arePoints ? range.start : range));
     // A read needs only a timestamp, so the search is worth its cost only if it is a lookup in a unique index.
-    if (path.arePoints || (kind === 'read' && !chooseAccess(layout, layout.publicIndexes, shape).path.arePoints))
-      return ranges;
+    if (access.arePoints || (kind === 'read' && !accessesBy(layout.publicIndexes)[0]?.arePoints)) return ranges;
     const tests = terms.map((term) => ({ terms: [term], places: placesOf(term), isSimple: isSimple(term) }));
     return {
       ranges,

@@ -6,10 +6,11 @@ import type { CallOptions, Transaction } from '@tessera/client-core';
 import type { Value } from '@tessera/datum';
 import { openSource, type TableContext } from '../catalog/table-context.ts';
 import type { Column } from '../definition/column.ts';
-import { type Term, termsOf } from '../definition/condition.ts';
+import { termsOf } from '../definition/condition.ts';
 import type { Values } from '../definition/layout.ts';
 import { columnsNamed } from '../definition/table-options.ts';
-import { RANGES_MAX } from '../read/access.ts';
+import { RANGES_CHEAP } from '../read/access.ts';
+import { candidatesOf } from '../read/candidates.ts';
 import { STEP_ROWS } from '../read/long-query.ts';
 import type { RowSource } from '../read/row-source.ts';
 import { openReader, type RowQuery, readAll } from '../read/table-read.ts';
@@ -127,22 +128,30 @@ export class QueryRun {
 
   /** Reads the rows that have one of `values` in `column`, grouped by value. The limit applies to each group. */
   async #readByValues(column: Column, values: readonly Value[], isMany: boolean): Promise<Map<string, OutputRow[]>> {
-    const { terms, limit, columns } = this.query;
+    const { terms, columns } = this.query;
+    const limit = Math.min(this.query.limit, isMany ? Number.POSITIVE_INFINITY : 1);
+    const queryOf = (listed: readonly Value[], most: number): RowQuery => ({
+      ...this.query,
+      terms: [{ kind: 'test', column, operator: 'in', values: listed }, ...terms],
+      limit: most,
+      columns: columns && [...columns, column],
+    });
+    // A key that has the rows of each value in their order is read only up to the limit.
+    const readsEach =
+      values.length > 0 &&
+      candidatesOf(this.source, queryOf(values.slice(0, 1), limit)).accesses.some(
+        ({ stopsEarly, arePoints, restricted }) => stopsEarly && !arePoints && restricted.includes(column),
+      );
     const groups = new Map<string, Values[]>();
-    const size = this.source.batchSize(RANGES_MAX);
+    const size = this.source.batchSize(RANGES_CHEAP);
     for (let start = 0; start < values.length; start += size) {
-      const isListed: Term = { kind: 'test', column, operator: 'in', values: values.slice(start, start + size) };
-      const query = {
-        ...this.query,
-        terms: [isListed, ...terms],
-        limit: Number.POSITIVE_INFINITY,
-        columns: columns && [...columns, column],
-      };
-      for (const row of await readAll(openReader(this.source, query))) {
-        const name = nameOf([row[column.place] ?? null], [column]);
-        const group = groups.get(name) ?? [];
-        if (group.length < Math.min(limit, isMany ? limit : 1)) group.push(row);
-        groups.set(name, group);
+      const listed = values.slice(start, start + size);
+      const queries = readsEach
+        ? listed.map((value) => queryOf([value], limit))
+        : [queryOf(listed, Number.POSITIVE_INFINITY)];
+      for (const row of (await Promise.all(queries.map((query) => readAll(openReader(this.source, query))))).flat()) {
+        const group = groups.getOrInsert(nameOf([row[column.place] ?? null], [column]), []);
+        if (group.length < limit) group.push(row);
       }
     }
     const output = await this.output([...groups.values()].flat());

@@ -7,7 +7,7 @@ import { isPlain } from '@tessera/base';
 import type { CallOptions, Latch } from '@tessera/client-core';
 import { copyArgument, trackWrites } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
-import { CALL_RULES, checkArity, checkCall, checkChoice, type Rules, show } from '@tessera/client-core/option-check';
+import { CALL_RULES, checkArity, checkCall, FLAG, type Rules, show } from '@tessera/client-core/option-check';
 import { runWrite } from '../catalog/table-context.ts';
 import type { ColumnName, Columns, Row } from '../definition/definition.ts';
 import { conditionOf, type Filter, type Patch } from '../definition/filter.ts';
@@ -22,23 +22,31 @@ import {
   WRITE_RULES,
 } from '../definition/table-options.ts';
 import { decodeCursor, encodeCursor, totalOrder } from '../read/cursor.ts';
-import { accessOf, openReader, readAll } from '../read/table-read.ts';
+import { openReader, readAll } from '../read/table-read.ts';
 import type { WriteResult } from '../write/row-writer.ts';
 import {
   type Aggregates,
   aggregate,
   type Grouping,
+  type GroupKey,
   type GroupRow,
   type NumericName,
   type Result,
   type Results,
 } from './aggregate.ts';
+import { explain, type QueryPlan } from './explain.ts';
+import {
+  checkLimit,
+  type Direction,
+  type GroupOptions,
+  type GroupSelection,
+  isDescending,
+  selectionOf,
+} from './group-selection.ts';
 import { inCallOrder, RowChanges } from './query-order.ts';
 import { type QueryParts, QueryRun } from './query-run.ts';
 import { changedRows, writeSelected } from './query-write.ts';
 import { isUniqueLookup, lookUpUnique } from './unique-lookup.ts';
-
-export type Direction = 'ascending' | 'descending' | 'asc' | 'desc';
 
 /** Options of {@link Query.page}. */
 export interface PageOptions extends CallOptions {
@@ -55,21 +63,10 @@ export interface RowPage<R> {
   readonly cursor: string | undefined;
 }
 
-/** How a query would be executed. See {@link Query.explain}. */
-export interface QueryPlan {
-  /** Whether the query reads rows by their primary keys, through an index, or all of them. */
-  readonly access: 'primary key' | 'index' | 'full scan';
-  /** The name of the index, or undefined if none is used. */
-  readonly index: string | undefined;
-  /** The leading columns of the key or index that the conditions restrict. */
-  readonly restricted: readonly string[];
-  /** The number of key ranges that are read. */
-  readonly ranges: number;
-  /**
-   * `none`: no sort is needed, and the scan stops at the limit. `merge`: the first rows of several ranges are merged.
-   * `top-n`: all candidate rows are read to find the first ones. `full`: all rows are sorted in the client's memory.
-   */
-  readonly sort: 'none' | 'merge' | 'top-n' | 'full';
+/** Options of {@link Query.explain}. */
+export interface ExplainOptions extends CallOptions {
+  /** Also runs the query, and reports `keysRead` and `rowsReturned`. */
+  readonly analyze?: boolean | undefined;
 }
 
 /** One column of a table, and the column of a related table that has the same values, such as `{ authorId: 'id' }`. */
@@ -77,6 +74,8 @@ export type JoinColumns<C extends Columns, D extends Columns> = { readonly [N in
 
 const USE_FILTER = 'use filter(), orderBy() and limit() before it';
 const PAGE_RULES = { ...CALL_RULES, limit: true, cursor: true } as const;
+const EXPLAIN_RULES = { ...CALL_RULES, analyze: FLAG } as const;
+const GROUP_RULES = { ...CALL_RULES, having: true, orderBy: true, limit: true } as const;
 const DEFAULT_PAGE_ROWS = 100;
 
 /** Throws InvalidArgumentError if the callback of a transaction has made a call that belongs to none. */
@@ -105,17 +104,13 @@ export class Query<C extends Columns, R = Row<C>> {
   /** Sorts by a column, after any earlier sort columns. Nulls sort lowest. Without it, the order is unspecified. */
   orderBy(column: ColumnName<C>, direction: Direction = 'ascending'): Selection<C, R> {
     checkArity('orderBy', arguments, 2);
-    const name = typeof direction === 'string' ? direction.toLowerCase() : direction;
-    checkChoice('the direction of orderBy', name, ['ascending', 'descending', 'asc', 'desc']);
-    return new Selection({ ...this.#parts, order: [...this.#parts.order, [column, name.startsWith('desc')]] });
+    return new Selection({ ...this.#parts, order: [...this.#parts.order, [column, isDescending(direction)]] });
   }
 
   /** Limits the result to this number of rows. */
   limit(rows: number): Selection<C, R> {
     checkArity('limit', arguments, 1);
-    if (!(Number.isSafeInteger(rows) && rows >= 0))
-      throw new InvalidArgumentError(`limit must be a non-negative integer, not ${show(rows)}`);
-    return new Selection({ ...this.#parts, limit: Math.min(rows, this.#parts.limit) });
+    return new Selection({ ...this.#parts, limit: Math.min(checkLimit(rows), this.#parts.limit) });
   }
 
   /** Returns only these columns. Conditions and orderings may still use the others. */
@@ -189,7 +184,7 @@ export class Query<C extends Columns, R = Row<C>> {
     checkGuard('a query', this.#parts);
     const run = await QueryRun.open(this.#parts, { ...optionsOf('pages', options, CALL_RULES, USE_FILTER) });
     using _ = run.source.snapshot.hold();
-    const reader = openReader(run.source, run.query);
+    const reader = openReader(run.source, { ...run.query, isStreamed: true });
     try {
       while (!reader.isDone) {
         const rows = await reader.next();
@@ -260,22 +255,15 @@ export class Query<C extends Columns, R = Row<C>> {
     });
   }
 
-  /** Describes how the query would read its rows, without reading them. */
-  async explain(options?: CallOptions): Promise<QueryPlan> {
+  /** Chooses the plan of the query, and describes it with the estimates that it rests on. Related rows are not included. */
+  async explain(options?: ExplainOptions): Promise<QueryPlan> {
     checkCall('explain', arguments, 0);
-    const { source, query } = await this.#call('explain', options, CALL_RULES, (limits) =>
-      QueryRun.open(this.#parts, limits),
-    );
-    const { path, groups } = accessOf(source, query);
-    const restricted = path.columns.slice(0, path.equalities + Number(path.hasRange)).map(({ name }) => name);
-    const sort = Number.isFinite(query.limit) ? 'top-n' : 'full';
-    return {
-      access: path.index !== undefined ? 'index' : restricted.length > 0 ? 'primary key' : 'full scan',
-      index: path.index?.name,
-      restricted,
-      ranges: groups.flat().length,
-      sort: ({ scan: 'none', merge: 'merge', sort } as const)[path.order],
-    };
+    const runs = options?.analyze === true;
+    return await this.#call('explain', options, EXPLAIN_RULES, async (limits) => {
+      const { source, query } = await QueryRun.open(this.#parts, limits);
+      using _ = source.snapshot.hold();
+      return await explain(source, query, runs);
+    });
   }
 
   #call<T>(
@@ -333,31 +321,51 @@ export class Query<C extends Columns, R = Row<C>> {
     return (await this.#aggregate('aggregate', [], aggregates, options))[0] as Results<C, A>;
   }
 
-  /** Groups rows by these columns. Its `aggregate` returns one result per group, sorted by the group's values. */
-  groupBy<const G extends readonly ColumnName<C>[]>(
-    ...columns: G
-  ): { aggregate<const A extends Aggregates<C>>(aggregates: A, options?: CallOptions): Promise<GroupRow<C, G, A>[]> } {
+  /**
+   * Groups rows by these columns, or by the day or month of a time, as in `{ month: 'createdAt' }`. Its `aggregate` returns one
+   * result per group, sorted by the group's values unless its options have an order.
+   */
+  groupBy<const G extends readonly GroupKey<C>[]>(
+    ...keys: G
+  ): {
+    aggregate<const A extends Aggregates<C>>(
+      aggregates: A,
+      options?: GroupOptions<GroupRow<C, G, A>>,
+    ): Promise<GroupRow<C, G, A>[]>;
+  } {
+    const groups = copyArgument(keys) as Grouping['groups'];
     return {
-      aggregate: async <const A extends Aggregates<C>>(aggregates: A, options?: CallOptions) =>
-        (await this.#aggregate('aggregate', columns, aggregates, options)) as GroupRow<C, G, A>[],
+      aggregate: async <const A extends Aggregates<C>>(aggregates: A, options?: GroupOptions<GroupRow<C, G, A>>) => {
+        const { having, orderBy, limit, ...limits } = optionsOf<GroupOptions<never>>(
+          'aggregate',
+          options as never,
+          GROUP_RULES,
+          USE_FILTER,
+        );
+        const selection = selectionOf({ having, orderBy, limit });
+        return (await this.#aggregate('aggregate', groups, aggregates, limits, selection)) as GroupRow<C, G, A>[];
+      },
     };
   }
 
   #aggregate(
     method: string,
-    groups: readonly string[],
+    groups: Grouping['groups'],
     aggregates: Aggregates<C>,
     options: CallOptions | undefined,
+    selection?: GroupSelection,
   ): Promise<object[]> {
     const { order, limit } = this.#parts;
     if (order.length > 0 || limit !== Number.POSITIVE_INFINITY) {
-      throw new InvalidArgumentError('aggregates cannot be combined with orderBy or limit; remove them from the query');
+      throw new InvalidArgumentError(
+        'aggregates cannot follow orderBy() or limit(); to sort or limit groups, pass { orderBy, limit } to groupBy().aggregate()',
+      );
     }
     if (!isPlain(aggregates))
       throw new InvalidArgumentError(
         `${method}: expected an object such as { rows: 'count' }, not ${show(aggregates)}`,
       );
-    const grouping = { groups, aggregates: copyArgument(aggregates) as Grouping['aggregates'] };
+    const grouping = { groups, aggregates: copyArgument(aggregates) as Grouping['aggregates'], selection };
     return this.#call(method, options, CALL_RULES, async (limits) => {
       const { source, query } = await QueryRun.open(this.#parts, limits);
       using _ = source.snapshot.hold();
@@ -366,7 +374,7 @@ export class Query<C extends Columns, R = Row<C>> {
   }
 }
 
-/** The result of `where`, `orderBy` or `limit`: a query whose rows can also be updated or deleted, all atomically. */
+/** The result of `filter`, `orderBy` or `limit`: a query whose rows can also be updated or deleted, all atomically. */
 export class Selection<C extends Columns, R = Row<C>> extends Query<C, R> {
   readonly #parts: QueryParts;
 

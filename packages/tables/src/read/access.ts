@@ -1,304 +1,255 @@
-/**
- * The query planner. It chooses between the primary key and the indexes by these rules:
- *
- * 1. A key that is unique and whose columns are all restricted to given values.
- * 2. Otherwise, the key with the longest restricted prefix of columns. The primary key follows the columns of an index.
- * 3. Among those, a key that has the order of the query. A tie goes to the primary key, then to the first index.
- *
- * Only conditions that every row must satisfy are used, so those inside `or` and `not` are ignored. All conditions are
- * checked again on the rows, so the ranges may be wider than necessary. The choice depends only on the shape of a
- * query, not on its values, and is cached.
- */
+/** One way to read the rows of a query: ranges of the primary key or of an index, and the order that they yield. */
 
-import { compareBytes, concatBytes, prefixEnd, utf8 } from '@tessera/base';
-import type { StoreRange } from '@tessera/client-core';
-import { sortedDistinct } from '@tessera/client-core';
-import { ByteSink, type Value, writeKeyDatum } from '@tessera/datum';
+import { fromLatin1, latin1 } from '@tessera/base';
+import type { BatchSizer, StoreRange } from '@tessera/client-core';
 import type { Column } from '../definition/column.ts';
 import type { Term } from '../definition/condition.ts';
 import type { Index } from '../definition/index-entry.ts';
 import type { Layout, Values } from '../definition/layout.ts';
-import { orderedInt, rangeOfPrefix } from '../definition/table-keys.ts';
+import { boundAfter, type Interval, type Intervals, isValue, NOT_NULL, NULL_DATUM, union } from './intervals.ts';
+import { type Box, testsOnly } from './restrictions.ts';
 
-/** `in` lists multiply the number of ranges. Beyond this limit, further columns are checked only on the rows. */
-export const RANGES_MAX = 1000;
-/** A merge reads up to `limit` rows from each range. With more ranges, a top-N sort in the stores is cheaper. */
-const MERGED_MAX = 32;
-const CACHED_SHAPES_MAX = 256;
-const PATTERN_BYTES = utf8('%_\\');
-/** Sorts after the datum of null and before all others. */
-const AFTER_NULL = Uint8Array.of(1);
-const NULL_ONLY = [null];
+/** A list that multiplies the ranges of a key beyond this number may cost more in seeks than it saves in keys. */
+export const RANGES_CHEAP = 1000; // DRAWN: 2
+export const RANGES_MAX = 200_000;
+/** The datums of integers are the flag 3 and the eight bytes of a handle. */
+const [INT_FLAG, AFTER_INTS] = ['\x03', '\x04'];
 
 export interface Ordering {
   readonly column: Column;
   readonly isDescending: boolean;
 }
 
-/** The key that a query scans, and how. */
-export interface Path {
-  /** The index to scan, or undefined to read rows by primary key. */
+export interface RowQuery {
+  readonly terms: readonly Term[];
+  readonly ordering: readonly Ordering[];
+  readonly limit: number;
+  /** The columns that the caller needs, or undefined for all. Others may be missing from the rows. */
+  readonly columns?: readonly Column[] | undefined;
+  /** Restricts the result to the rows that follow this one. `ordering` must then be a total order. */
+  readonly after?: Values | undefined;
+  /** Bounds the lookups of rows by bytes, at the cost of more round trips. */
+  readonly sizer?: BatchSizer;
+  /** Whether the caller may stop at any row, so that the choice of a plan must not take long. */
+  readonly isStreamed?: boolean;
+}
+
+/** What the accesses of one query share. */
+export interface Wanted {
+  readonly layout: Layout;
+  readonly query: RowQuery;
+  readonly boxes: readonly Box[];
+  readonly decidedBy: ReadonlyMap<Term, Column>;
+  /** The query's terms, and those of its cursor and of the table's TTL. */
+  readonly terms: readonly Term[];
+  readonly cursorTerm: Term | undefined;
+  /** The columns with one possible value, which do not affect the order. */
+  readonly constants: readonly Column[];
+  /** Whether the transaction has written to the table, so that an index entry can be outdated. */
+  readonly hasWrites: boolean;
+}
+
+/** The ranges whose keys begin with the same values, which take `prefixBytes`. They are sorted and disjoint. */
+export interface Group {
+  readonly prefixBytes: number;
+  readonly ranges: readonly StoreRange[];
+}
+
+/** The sets of the leading columns of a key in one box. All but the last have single values. */
+interface Prefix {
+  readonly sets: readonly Intervals[];
+  readonly equalities: number;
+  readonly ranges: number;
+}
+
+export class Access {
+  readonly wanted: Wanted;
+  /** Undefined for the primary key. */
   readonly index: Index | undefined;
   /** The columns by which the keys are ordered. */
   readonly columns: readonly Column[];
-  /** The number of leading columns that are restricted to given values. */
-  readonly equalities: number;
-  /** Whether the next column is restricted to a range. */
-  readonly hasRange: boolean;
+  /** The leading columns that all boxes restrict, and that any box restricts. */
+  readonly restricted: readonly Column[];
+  readonly touched: readonly Column[];
+  /** An upper bound of the number of ranges. */
+  readonly rangeCount: number;
   /** Whether each range is exactly one key. */
   readonly arePoints: boolean;
+  /** Whether a higher limit of ranges would restrict more columns. */
+  readonly isCut: boolean;
   /**
-   * `scan`: the scan yields the order of the query. `merge`: it does so for each combination of values of the first
-   * `mergeDepth` columns. `sort`: the rows must be sorted.
+   * `scan`: the keys have the order of the query. `merge`: they have it within each group. `ties`: they have that of the
+   * {@link tied} columns, so only rows that are equal in those must be sorted. `sort`: all rows must be sorted.
    */
-  readonly order: 'scan' | 'merge' | 'sort';
-  readonly mergeDepth: number;
-  readonly reverse: boolean;
-}
-
-export interface Access {
-  readonly path: Path;
-  /** Ranges in key order that do not overlap. There is one list, except in a merge. */
-  readonly groups: readonly (readonly StoreRange[])[];
+  readonly order: 'scan' | 'merge' | 'ties' | 'sort' = 'sort';
+  readonly tied: readonly Column[] = [];
+  readonly reverse: boolean = false;
   /** The terms that the rows of the ranges must still be tested for. */
   readonly terms: readonly Term[];
-}
+  /** Whether the stores can answer from a scan of the key, without a lookup for each row. */
+  readonly isScanned: boolean;
+  readonly #prefixes: readonly Prefix[];
+  readonly #mergeDepth: number = 0;
+  #groups: readonly Group[] | undefined;
 
-export interface AccessQuery {
-  readonly terms: readonly Term[];
-  readonly ordering: readonly Ordering[];
-  readonly isLimited: boolean;
-  /** The values of the ordering columns in the last row of the previous page. Earlier keys are not scanned. */
-  readonly after?: Values | undefined;
-}
-
-/** The bounds that the conditions imply for one column. */
-interface Bounds {
-  equal: readonly (Value | null)[] | undefined;
-  lower: Value | undefined;
-  upper: Value | undefined;
-  excludesLower: boolean;
-  excludesUpper: boolean;
-}
-
-/** Indexed by the place of a column. */
-type AllBounds = readonly (Bounds | undefined)[];
-
-const PATHS = new WeakMap<Layout, Map<string, Path>>();
-const SINK = new ByteSink();
-
-/** `indexes` are the indexes that are complete in the snapshot that the query reads. */
-export function chooseAccess(layout: Layout, indexes: readonly Index[], query: AccessQuery): Access {
-  const bounds = boundsOf(query.terms);
-  const path =
-    indexes === layout.publicIndexes ? cachedPath(layout, bounds, query) : choosePath(layout, indexes, bounds, query);
-  // An index entry can be outdated, so only the primary key proves that a row has a listed value.
-  const isImplied = (term: Term): boolean =>
-    term.kind === 'test' &&
-    term.values === bounds[term.column.place]?.equal &&
-    path.columns.slice(0, path.equalities).includes(term.column);
-  const terms =
-    path.index === undefined && path.equalities > 0 ? query.terms.filter((term) => !isImplied(term)) : query.terms;
-  return { path, groups: groupsOf(layout, path, bounds, query), terms };
-}
-
-function cachedPath(layout: Layout, bounds: AllBounds, query: AccessQuery): Path {
-  let shape = query.isLimited ? 'L' : '';
-  for (let place = 0; place < bounds.length; place++) {
-    const found = bounds[place];
-    if (found === undefined) continue;
-    shape += `,${place}${found.equal === NULL_ONLY ? 'n' : `=${found.equal?.length}`}${hasRange(found) ? 'r' : ''}`;
-  }
-  for (const { column, isDescending } of query.ordering) shape += `${isDescending ? '<' : '>'}${column.place}`;
-  const paths = PATHS.get(layout) ?? new Map<string, Path>();
-  let path = paths.get(shape);
-  if (path === undefined) {
-    if (paths.size >= CACHED_SHAPES_MAX) paths.clear();
-    path = choosePath(layout, layout.publicIndexes, bounds, query);
-    PATHS.set(layout, paths.set(shape, path));
-  }
-  return path;
-}
-
-function choosePath(layout: Layout, indexes: readonly Index[], bounds: AllBounds, query: AccessQuery): Path {
-  const rank = ({ arePoints, equalities, hasRange, order, index }: Path): number => {
-    // The points of the primary key are cheapest. Without a condition, the order alone justifies an index.
-    if (arePoints) return index === undefined ? Number.POSITIVE_INFINITY : Number.MAX_VALUE;
-    return 8 * equalities + (hasRange ? 4 : 0) + { scan: 2, merge: 1, sort: 0 }[order];
-  };
-  let best = pathOf(layout, undefined, bounds, query);
-  for (const index of indexes) {
-    const path = pathOf(layout, index, bounds, query);
-    if (rank(path) > rank(best)) best = path;
-  }
-  return best;
-}
-
-function pathOf(layout: Layout, index: Index | undefined, bounds: AllBounds, query: AccessQuery): Path {
-  const columns = index === undefined ? layout.primary : [...index.columns, ...layout.primary];
-  // The key of a unique entry does not contain the primary key, unless one of its values is null.
-  const restrictable = index?.isUnique === true ? index.columns : columns;
-  let equalities = 0;
-  let ranges = 1;
-  let hasNull = false;
-  for (const { place } of restrictable) {
-    const equal = bounds[place]?.equal;
-    if (equal === undefined) break;
-    // One list of the primary key may have any length, because its rows need no further check.
-    const isOnlyList = index === undefined && (ranges === 1 || equal.length === 1);
-    if (!isOnlyList && equal.length * ranges > RANGES_MAX) break;
-    ranges *= equal.length;
-    hasNull ||= equal === NULL_ONLY;
-    equalities++;
-  }
-  const next = restrictable[equalities];
-  const scan = {
-    index,
-    columns,
-    equalities,
-    hasRange: next !== undefined && hasRange(bounds[next.place]),
-    arePoints: next === undefined && !hasNull && index?.isUnique !== false,
-  };
-  // A column with only one possible value does not affect the order.
-  const varies = ({ place }: Column): boolean => bounds[place]?.equal?.length !== 1;
-  const ordering = query.ordering.filter(({ column }) => varies(column));
-  const reverse = ordering[0]?.isDescending === true;
-  const isOrderedAfter = (depth: number): boolean => {
-    const keyOrder = columns.slice(depth).filter(varies);
-    return ordering.every(({ column, isDescending }, i) => column === keyOrder[i] && isDescending === reverse);
-  };
-  if (isOrderedAfter(0)) return { ...scan, order: 'scan', mergeDepth: 0, reverse };
-  if (query.isLimited && ranges <= MERGED_MAX && !scan.arePoints) {
-    for (let mergeDepth = 1; mergeDepth <= equalities; mergeDepth++) {
-      if (isOrderedAfter(mergeDepth)) return { ...scan, order: 'merge', mergeDepth, reverse };
+  // HOT
+  constructor(wanted: Wanted, index: Index | undefined, rangesMax = RANGES_CHEAP, mayMerge = true) {
+    const { layout, query, boxes, decidedBy, constants, hasWrites } = wanted;
+    const columns = index === undefined ? layout.primary : [...index.columns, ...layout.primary];
+    // The key of a unique entry does not contain the primary key, unless one of its values is null.
+    const restrictable = index?.isUnique === true ? index.columns : columns;
+    const prefixes = boxes.map((box) => prefixOf(box, restrictable, rangesMax / boxes.length));
+    let [least, most, equalities, rangeCount] = [restrictable.length, 0, restrictable.length, 0];
+    let isCut = false;
+    for (const [i, prefix] of prefixes.entries()) {
+      const depth = prefix.sets.length;
+      least = Math.min(least, depth);
+      most = Math.max(most, depth);
+      equalities = Math.min(equalities, prefix.equalities);
+      rangeCount += prefix.ranges;
+      isCut ||= depth === prefix.equalities && boxes[i]?.sets.has(restrictable[depth] as Column) === true;
     }
-  }
-  return { ...scan, order: 'sort', mergeDepth: 0, reverse: false };
-}
+    this.wanted = wanted;
+    this.index = index;
+    this.columns = columns;
+    this.#prefixes = least === 0 ? [WHOLE_KEY] : prefixes;
+    this.restricted = columns.slice(0, least);
+    this.touched = least === 0 ? [] : columns.slice(0, most);
+    this.rangeCount = least === 0 ? 1 : rangeCount;
+    this.isCut = isCut;
+    this.arePoints =
+      equalities === restrictable.length &&
+      index?.isUnique !== false &&
+      !prefixes.some(({ sets }) => sets.some(([first]) => first?.start === NULL_DATUM));
+    const isTrusted = index === undefined || !hasWrites;
+    this.terms = wanted.terms.filter((term) => !(isTrusted && this.restricted.includes(decidedBy.get(term) as Column)));
 
-function hasRange(bounds: Bounds | undefined): boolean {
-  return bounds !== undefined && (bounds.lower !== undefined || bounds.upper !== undefined);
-}
-
-function groupsOf(layout: Layout, path: Path, bounds: AllBounds, query: AccessQuery): StoreRange[][] {
-  const { index, columns, mergeDepth, equalities } = path;
-  const append = (prefix: Uint8Array, value: Value | null, { type }: Column): Uint8Array => {
-    if (index === undefined && layout.hasIntHandles) return concatBytes(prefix, orderedInt(value as bigint));
-    SINK.clear();
-    SINK.raw(prefix);
-    writeKeyDatum(value, type, SINK);
-    return SINK.take();
-  };
-  /** Extends `prefix` with every combination of the values of the columns in `[from, to)`. */
-  const expand = (prefix: Uint8Array, from: number, to: number): Uint8Array[] => {
-    let prefixes = [prefix];
-    for (let i = from; i < to; i++) {
-      const column = columns[i] as Column;
-      const longer: Uint8Array[] = [];
-      for (const before of prefixes) {
-        for (const value of bounds[column.place]?.equal ?? []) longer.push(append(before, value, column));
-      }
-      prefixes = longer;
-    }
-    return prefixes.length > 1 ? sortedDistinct(prefixes) : prefixes;
-  };
-  const rangeOf = (prefix: Uint8Array): StoreRange => {
-    if (!path.hasRange) return rangeOfPrefix(prefix);
-    const column = columns[equalities] as Column;
-    const { lower, upper, excludesLower, excludesUpper } = bounds[column.place] as Bounds;
-    // In an index, any number of entries can have an excluded value or null. Row ranges keep whole keys as bounds.
-    const isExact = index !== undefined;
-    const first = lower === undefined ? undefined : append(prefix, lower, column);
-    const last = upper === undefined ? undefined : append(prefix, upper, column);
-    return {
-      start:
-        isExact && excludesLower
-          ? prefixEnd(first as Uint8Array)
-          : (first ?? (isExact ? concatBytes(prefix, AFTER_NULL) : prefix)),
-      end: isExact && excludesUpper ? (last as Uint8Array) : prefixEnd(last ?? prefix),
+    const ordering = query.ordering.filter(({ column }) => !constants.includes(column));
+    const reverse = ordering[0]?.isDescending === true;
+    const orderedAfter = (depth: number): number => {
+      const keyOrder = [...new Set(columns.slice(depth))].filter((column) => !constants.includes(column));
+      const count = ordering.findIndex((one, i) => one.column !== keyOrder[i] || one.isDescending !== reverse);
+      // No two rows are equal in all columns of a key.
+      return count < 0 || (depth === 0 && count === keyOrder.length) ? ordering.length : count;
     };
-  };
-  /** Returns the longest key prefix that the last row of the previous page is known to have in a group. */
-  const seekPrefix = (prefix: Uint8Array, after: Values): Uint8Array => {
-    let key = prefix;
-    let hasNull = false;
-    for (let i = mergeDepth; i < columns.length; i++) {
-      if (index?.isUnique === true && i === index.columns.length && !hasNull) break;
-      const column = columns[i] as Column;
-      const equal = bounds[column.place]?.equal;
-      const isKnown = query.ordering.some((one) => one.column === column);
-      if (equal?.length !== 1 && !isKnown) break;
-      const value = (equal?.length === 1 ? equal[0] : after[column.place]) ?? null;
-      hasNull ||= value === null;
-      key = append(key, value, column);
+    const ordered = ordering.length === 0 ? 0 : orderedAfter(0);
+    if (ordered === ordering.length) this.order = 'scan';
+    else if (Number.isFinite(query.limit) && !this.arePoints && mayMerge) {
+      let depth = 1;
+      while (depth <= equalities && orderedAfter(depth) < ordering.length) depth++;
+      if (depth <= equalities) [this.order, this.#mergeDepth] = ['merge', depth];
+      else if (ordered > 0) [this.order, this.tied] = ['ties', ordering.slice(0, ordered).map(({ column }) => column)];
     }
-    return key;
-  };
-  return expand(index?.prefix ?? layout.rowPrefix, 0, mergeDepth).map((prefix) => {
-    let ranges = expand(prefix, mergeDepth, equalities).map(rangeOf);
-    if (query.after !== undefined && path.order !== 'sort' && !path.arePoints) {
-      ranges = fromPrefix(ranges, seekPrefix(prefix, query.after), path.reverse);
-    }
-    if (index === undefined) ranges = ranges.map((range) => fromFirstRow(layout, range));
-    return ranges.filter(({ start, end }) => compareBytes(start, end) < 0);
-  });
-}
-
-/** Removes the keys that a scan passes before it reaches `prefix`. */
-function fromPrefix(ranges: readonly StoreRange[], prefix: Uint8Array, reverse: boolean): StoreRange[] {
-  const last = prefixEnd(prefix);
-  return ranges.map(({ start, end }) =>
-    reverse
-      ? { start, end: compareBytes(end, last) < 0 ? end : last }
-      : { start: compareBytes(start, prefix) > 0 ? start : prefix, end },
-  );
-}
-
-/**
- * Stores read a range from a key to the next key of the same length as that one key. A range without a lower bound
- * therefore starts at the smallest possible row key instead of at the row prefix.
- */
-function fromFirstRow({ rowPrefix, hasIntHandles }: Layout, range: StoreRange): StoreRange {
-  if (range.start.length > rowPrefix.length) return range;
-  return { start: concatBytes(rowPrefix, new Uint8Array(hasIntHandles ? 8 : 1)), end: range.end };
-}
-
-function boundsOf(terms: readonly Term[]): AllBounds {
-  const all: (Bounds | undefined)[] = [];
-  for (const term of terms) {
-    if (term.kind !== 'test' || term.operator === '<>') continue;
-    const { column, operator, values } = term;
-    const bounds = (all[column.place] ??= {
-      equal: undefined,
-      lower: undefined,
-      upper: undefined,
-      excludesLower: false,
-      excludesUpper: false,
-    });
-    if (operator === '=' || operator === 'in') {
-      if (bounds.equal === undefined || values.length < bounds.equal.length) bounds.equal = values;
-    } else if (operator === 'is null') {
-      bounds.equal = column.isNullable ? NULL_ONLY : [];
-    } else if (operator === 'like') {
-      const fixed = column.isBytewise ? literalPrefix(values[0] as Uint8Array) : undefined;
-      if (fixed === undefined) continue;
-      bounds.lower ??= fixed;
-      bounds.upper ??= prefixEnd(fixed);
-    } else if (operator === '>' || operator === '>=') {
-      if (bounds.lower !== undefined && column.order(values[0] as Value, bounds.lower) <= 0) continue;
-      bounds.lower = values[0];
-      bounds.excludesLower = operator === '>';
-    } else if (bounds.upper === undefined || column.order(values[0] as Value, bounds.upper) < 0) {
-      bounds.upper = values[0];
-      bounds.excludesUpper = operator === '<';
-    }
+    this.reverse = reverse && this.order !== 'sort';
+    const hasColumns = (): boolean =>
+      (query.columns ?? layout.columns).every((column) => columns.includes(column)) &&
+      query.ordering.every(({ column }) => columns.includes(column)) &&
+      this.terms.every((term) => testsOnly(term, columns));
+    this.isScanned =
+      (this.order === 'scan' || this.order === 'sort') &&
+      (index === undefined ? !this.arePoints : !hasWrites && hasColumns());
   }
-  return all;
+
+  /** Whether it can end before its ranges do. */
+  get stopsEarly(): boolean {
+    return this.order !== 'sort' && Number.isFinite(this.wanted.query.limit);
+  }
+
+  /** Whether every key of the ranges belongs to a row of the result. In the order of a cursor, the ranges begin at it. */
+  get isExact(): boolean {
+    const { decidedBy, cursorTerm } = this.wanted;
+    return this.terms.every(
+      (term) =>
+        this.restricted.includes(decidedBy.get(term) as Column) || (term === cursorTerm && this.order !== 'sort'),
+    );
+  }
+
+  /** The terms that the stores can test while they scan the key. */
+  get keyTerms(): readonly Term[] {
+    if (this.index === undefined) return this.terms;
+    return this.wanted.hasWrites ? [] : this.terms.filter((term) => testsOnly(term, this.columns));
+  }
+
+  /** There is one group, except in a merge. */
+  get groups(): readonly Group[] {
+    if (this.#groups !== undefined) return this.#groups;
+    const byValues = new Map<string, Interval[]>(this.#mergeDepth === 0 ? [['', []]] : []);
+    for (const { sets } of this.#prefixes) {
+      for (const values of combinationsOf(sets.slice(0, this.#mergeDepth), '')) {
+        const spans = byValues.getOrInsert(values, []);
+        const rest = sets.slice(this.#mergeDepth);
+        const last = rest.pop();
+        const isNullable = this.columns[sets.length - 1]?.isNullable === true;
+        for (const before of combinationsOf(rest, values)) {
+          for (const interval of last ?? [ANY_VALUE]) spans.push(spanOf(before, interval, isNullable));
+        }
+      }
+    }
+    const prefix = latin1(this.index?.prefix ?? this.wanted.layout.rowPrefix);
+    this.#groups = Array.from(byValues, ([values, spans]) => ({
+      prefixBytes: prefix.length + values.length,
+      ranges: this.#rangesOf(prefix, this.#prefixes.length > 1 ? union(spans) : spans),
+    }));
+    return this.#groups;
+  }
+
+  /** The ranges of an access that is no merge. */
+  get ranges(): readonly StoreRange[] {
+    return this.groups[0]?.ranges ?? [];
+  }
+
+  #rangesOf(prefix: string, spans: Intervals): StoreRange[] {
+    const hasHandles = this.index === undefined && this.wanted.layout.hasIntHandles;
+    // Stores read a range from a key to the next key of the same length as that one key, so no bound may be shorter than a key.
+    const keyOf = (bound: string): string => {
+      if (!hasHandles) return prefix + (bound || NULL_DATUM);
+      return bound >= AFTER_INTS
+        ? boundAfter(prefix)
+        : prefix + (bound < INT_FLAG ? '' : bound.slice(1)).padEnd(8, '\x00');
+    };
+    const keys: [start: string, end: string][] = [];
+    for (const span of spans) {
+      const [start, end, last] = [keyOf(span.start), keyOf(span.end), keys.at(-1)];
+      if (last?.[1] === start && !this.arePoints) last[1] = end;
+      else if (start < end) keys.push([start, end]);
+    }
+    return keys.map(([start, end]) => ({ start: fromLatin1(start), end: fromLatin1(end) }));
+  }
 }
 
-/** Returns a LIKE pattern up to its first wildcard or escape, or undefined if it starts with one. */
-function literalPrefix(pattern: Uint8Array): Uint8Array | undefined {
-  const end = pattern.findIndex((byte) => PATTERN_BYTES.includes(byte));
-  const fixed = end < 0 ? pattern : pattern.subarray(0, end);
-  return fixed.length === 0 ? undefined : fixed;
+/** A span that reaches an end of its column's values reaches that of `before` too, so that it joins the next span. */
+function spanOf(before: string, { start, end }: Interval, isNullable: boolean): Interval {
+  const isFirst = start <= (isNullable ? NULL_DATUM : NOT_NULL.start);
+  const isLast = end === NOT_NULL.end && before !== '';
+  return {
+    start: isFirst ? before : before + start,
+    end: isLast ? boundAfter(before) : before + end,
+    startsAtValue: true,
+  };
+}
+
+const ANY_VALUE: Interval = { ...NOT_NULL, start: NULL_DATUM };
+const WHOLE_KEY: Prefix = { sets: [], equalities: 0, ranges: 1 };
+
+/** One list may have any length. `rangesMax` limits only what several multiply to. */
+function prefixOf(box: Box, columns: readonly Column[], rangesMax: number): Prefix {
+  const sets: Intervals[] = [];
+  let ranges = 1;
+  for (const column of columns) {
+    const set = box.sets.get(column);
+    if (set === undefined) break;
+    const isRepeated = columns.indexOf(column) < sets.length;
+    if (set.length > 1 && ranges > 1 && (isRepeated || ranges * set.length > rangesMax)) break;
+    ranges *= set.length;
+    sets.push(set);
+    if (!set.every(isValue)) return { sets, equalities: sets.length - 1, ranges };
+  }
+  return { sets, equalities: sets.length, ranges };
+}
+
+/** Extends `prefix` with every combination of the values of `sets`, in order. */
+function combinationsOf(sets: readonly Intervals[], prefix: string): string[] {
+  let prefixes = [prefix];
+  for (const set of sets) prefixes = prefixes.flatMap((before) => set.map(({ start }) => before + start));
+  return prefixes;
 }

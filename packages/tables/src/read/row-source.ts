@@ -6,7 +6,7 @@
  * result are neither skipped nor returned twice.
  */
 
-import { compareBytes, equalBytes } from '@tessera/base';
+import { compareBytes, concatBytes, equalBytes } from '@tessera/base';
 import type {
   CallOptions,
   KvPair,
@@ -18,13 +18,18 @@ import type {
   TxnContext,
 } from '@tessera/client-core';
 import { gatherPlan, PAGE_BYTES, walkPlan } from '@tessera/client-core';
+import { DAGRequest } from '@tessera/proto/tipb';
 import { type Term, unexpiredTerm } from '../definition/condition.ts';
 import type { Index } from '../definition/index-entry.ts';
 import type { Layout } from '../definition/layout.ts';
 import { LongQuery } from './long-query.ts';
 
 const PAGE_ROWS = 1024;
-const PAGES = { first: 128, most: PAGE_ROWS, bytes: PAGE_BYTES };
+const PAGES = {
+  growing: { first: 128, most: PAGE_ROWS, bytes: PAGE_BYTES },
+  large: { first: 4 * PAGE_ROWS, most: 4 * PAGE_ROWS, bytes: PAGE_BYTES },
+  regions: { first: 2 ** 30, most: 2 ** 30, bytes: PAGE_BYTES },
+};
 
 export interface SourcePlan {
   /** An encoded `tipb.DAGRequest`. */
@@ -34,8 +39,8 @@ export interface SourcePlan {
   readonly reverse: boolean;
   /** Whether each range selects only its start key. */
   readonly arePoints: boolean;
-  /** Whether rows arrive in pages. Otherwise the regions respond concurrently, in any order. */
-  readonly isPaged: boolean;
+  /** The size of the responses, which arrive in key order. With `none`, the regions respond concurrently, in any order. */
+  readonly paging: keyof typeof PAGES | 'none';
 }
 
 export class RowSource {
@@ -43,6 +48,8 @@ export class RowSource {
   readonly indexes: readonly Index[];
   readonly layout: Layout;
   readonly work: LongQuery;
+  /** If it is set, it counts the keys that this source and those derived from it read. */
+  meter: { keys: number } | undefined;
   readonly #context: TxnContext;
   readonly #view: ReadView;
   readonly #nowMs: number | undefined;
@@ -81,10 +88,13 @@ export class RowSource {
     return this.#view.reads !== undefined;
   }
 
-  /** Returns the source through which `query` reads, so that it is repeated only if its own data changes. */
-  recording(query: RepeatableQuery): RowSource {
+  /**
+   * Returns the source through which `query` reads, so that it is repeated only if its own data changes. Without one, no commit
+   * validates the reads.
+   */
+  recording(query?: RepeatableQuery): RowSource {
     const { snapshot, reads, options } = this.#view;
-    return this.at(reads === undefined ? snapshot : snapshot.recordedBy(reads.of(query)), options);
+    return this.at(reads === undefined ? snapshot : snapshot.recordedBy(query && reads.of(query)), options);
   }
 
   /** Counts memory that a query keeps until the commit. */
@@ -94,8 +104,23 @@ export class RowSource {
 
   /** Returns a source with the same writes over another snapshot. It records no queries. */
   at(snapshot: Snapshot, options: CallOptions): RowSource {
-    const view = { snapshot, writes: this.#view.writes, options };
-    return new RowSource(this.#context, this.layout, this.indexes, view, this.#nowMs);
+    return this.#over({ snapshot, writes: this.#view.writes, options });
+  }
+
+  /** Returns a source without the transaction's writes, whose reads no commit validates. */
+  forEstimates(): RowSource {
+    const { snapshot, options } = this.#view;
+    return this.#over({ snapshot: snapshot.recordedBy(undefined), options });
+  }
+
+  #over(view: ReadView): RowSource {
+    const source = new RowSource(this.#context, this.layout, this.indexes, view, this.#nowMs);
+    source.meter = this.meter;
+    return source;
+  }
+
+  noteKeys(count: number): void {
+    if (this.meter !== undefined) this.meter.keys += count;
   }
 
   /** The terms, plus one that excludes expired rows if the table has a TTL. */
@@ -112,19 +137,26 @@ export class RowSource {
   /** Reads keys from the snapshot, without the transaction's writes. */
   getStored(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     const { snapshot, options } = this.#view;
+    this.noteKeys(keys.length);
     if (keys.length !== 1) return snapshot.batchGet(keys, options);
     return snapshot.get(keys[0] as Uint8Array, options).then((value) => [value]);
   }
 
   /** Reads the first `limit` pairs of a range from the snapshot, without the transaction's writes. */
-  async scanStored({ start, end }: StoreRange, limit: number, reverse: boolean): Promise<readonly KvPair[]> {
+  async scanStored(
+    { start, end }: StoreRange,
+    limit: number,
+    reverse: boolean,
+    keyOnly: boolean,
+  ): Promise<readonly KvPair[]> {
     const { snapshot, options } = this.#view;
     const { keys } = this.#context;
     const range = { start: keys.storeKey(start), end: keys.storeKey(end) };
     let found: readonly KvPair[] = [];
-    for await (const { pairs } of snapshot.steps(range, { ...options, reverse, pageSize: limit }, limit)) {
+    for await (const { pairs } of snapshot.steps(range, { ...options, reverse, keyOnly, pageSize: limit }, limit)) {
       found = found.length === 0 ? pairs : found.concat(pairs);
     }
+    this.noteKeys(found.length);
     return found;
   }
 
@@ -144,9 +176,12 @@ export class RowSource {
     const { snapshot, options } = this.#view;
     const { keys } = this.#context;
     const inStore = ranges.map(({ start, end }) => ({ start: keys.storeKey(start), end: keys.storeKey(end) }));
-    const plan = { ...rest, ranges: inStore };
-    if (plan.isPaged) yield* walkPlan(snapshot, this.#context, plan, PAGES, options);
-    else yield* gatherPlan(this.#context, snapshot, plan, options);
+    // Concatenated protobuf messages are merged.
+    const data =
+      this.meter === undefined ? rest.data : concatBytes(rest.data, DAGRequest.encode({ collectRangeCounts: true }));
+    const plan = { data, ranges: inStore, reverse: rest.reverse };
+    if (rest.paging === 'none') yield* gatherPlan(this.#context, snapshot, plan, options);
+    else yield* walkPlan(snapshot, this.#context, plan, PAGES[rest.paging], options);
   }
 
   async *#runLocally({ data, ranges, reverse, arePoints }: SourcePlan): AsyncGenerator<Uint8Array> {
@@ -176,6 +211,7 @@ export class RowSource {
     const writes = this.writesIn(range, reverse);
     let write = writes.next().value;
     for await (const pair of snapshot.scan({ ...options, ...range, reverse, pageSize: PAGE_ROWS })) {
+      this.noteKeys(1);
       let isReplaced = false;
       for (; write !== undefined && sign * compareBytes(write.key, pair.key) <= 0; write = writes.next().value) {
         isReplaced = equalBytes(write.key, pair.key);
