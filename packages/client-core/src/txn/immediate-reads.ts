@@ -17,7 +17,7 @@ import type { StoreTransport } from '../routing/store-transport.ts';
 
 /** Larger pages and batches are read in the steps of the store's read pool. */
 const ROWS_MAX = 256; // DRAWN: 4
-const KEYS_MAX = 64; // DRAWN: 2
+export const IMMEDIATE_KEYS_MAX: number = 64; // DRAWN: 2
 const BATCH_BYTES_MAX = 256 * 1024; // DRAWN: 500
 /** Scanning this many rows takes as long as one point read. */
 const ROWS_PER_CALL = 8;
@@ -57,7 +57,7 @@ export class ImmediateReads {
 
   /** Returns the values in the order of `keys`, or undefined if the store declines any of them. */
   getAll(keys: readonly Uint8Array[], ts: bigint, options: CallOptions): (Uint8Array | undefined)[] | undefined {
-    if (keys.length === 0 || keys.length > KEYS_MAX) return undefined;
+    if (keys.length === 0 || keys.length > IMMEDIATE_KEYS_MAX) return undefined;
     const region = this.#locate(keys[0] as Uint8Array, options);
     const store = region && this.#transport(region)?.immediate?.(keys.length);
     if (region === undefined || store === undefined) return undefined;

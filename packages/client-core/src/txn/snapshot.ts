@@ -23,7 +23,7 @@ import { type Bytes, ownRange, pagingOf, rangeOf, toBytes } from '../routing/key
 import type { KvPair, Page } from '../routing/kv-pair.ts';
 import { remainder, scanPosition } from '../routing/page-queue.ts';
 import { PAGE_BYTES, type Step, walk, withStop } from '../routing/scan.ts';
-import type { ImmediateReads } from './immediate-reads.ts';
+import { IMMEDIATE_KEYS_MAX, type ImmediateReads } from './immediate-reads.ts';
 import { type Lock, Locked } from './key-errors.ts';
 import type { LockResolver, ReadMarks } from './lock-resolver.ts';
 import type { Operation } from './operation.ts';
@@ -113,18 +113,37 @@ export class Snapshot implements ReadMarks {
     checkArgument('snapshot.batchGet', 'the keys', keys, LIST);
     CALL_OPTIONS.check('snapshot.batchGet', options);
     const storeKeys = Array.from(keys, (key) => this.#context.keys.storeKey(toBytes(key)));
-    for (const key of storeKeys) reportRead(this.#context.keys, key);
-    let values = this.#immediate()?.getAll(storeKeys, this.#ts, options);
-    const pause = values === undefined ? this.#immediate()?.nextIteration() : undefined;
-    if (pause !== undefined) {
-      await pause;
-      values = this.#immediate()?.getAll(storeKeys, this.#ts, options);
+    return await this.valuesOf(storeKeys, 'batchGet', options);
+  }
+
+  /** @internal Returns the values of store keys in their order. `name` is that of the operation. */
+  async valuesOf(
+    storeKeys: readonly Uint8Array[],
+    name: string,
+    options: ReadOptions,
+  ): Promise<(Uint8Array | undefined)[]> {
+    const { keys } = this.#context;
+    const values: (Uint8Array | undefined)[] = [];
+    // A range deletion between two parts could no longer move the snapshot.
+    const mayReadParts = !this.#isMovable || storeKeys.length <= IMMEDIATE_KEYS_MAX;
+    while (mayReadParts && values.length < storeKeys.length) {
+      const part = storeKeys.slice(values.length, values.length + IMMEDIATE_KEYS_MAX);
+      let found = this.#immediate()?.getAll(part, this.#ts, options);
+      const pause = found === undefined ? this.#immediate()?.nextIteration() : undefined;
+      if (pause !== undefined) {
+        await pause;
+        found = this.#immediate()?.getAll(part, this.#ts, options);
+      }
+      if (found === undefined) break;
+      this.#isMovable = false;
+      for (const key of part) reportRead(keys, key);
+      this.#record(part, found);
+      values.push(...found);
     }
-    if (values !== undefined) this.#record(storeKeys, values);
-    this.#isMovable &&= values === undefined;
-    if (values !== undefined) return values;
-    const found = await this.getStoreKeys(storeKeys, this.#context.operation('batchGet', options));
-    return storeKeys.map((key) => found.get(this.#context.keys.regionKey(key)));
+    if (values.length === storeKeys.length && values.length > 0) return values;
+    const rest = storeKeys.slice(values.length);
+    const found = await this.getStoreKeys(rest, this.#context.operation(name, options));
+    return values.concat(rest.map((key) => found.get(keys.regionKey(key))));
   }
 
   /** Iterates over a range in key order. Leaving the loop stops the scan. */

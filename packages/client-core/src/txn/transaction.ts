@@ -8,7 +8,7 @@
  * nor rolled back keeps its locks until its client is closed.
  */
 
-import { copyBytes, EMPTY_BYTES, latin1 } from '@tessera/base';
+import { copyBytes, EMPTY_BYTES, fromLatin1, latin1 } from '@tessera/base';
 import { outsideCallbacks } from '../common/callback-guard.ts';
 import { InvalidArgumentError, UndeterminedError } from '../common/errors.ts';
 import { type FindWrite, Latch, Latches } from '../common/latches.ts';
@@ -276,8 +276,7 @@ export class Transaction {
       ? await this.#inOrder('read', storeKeys, options, async () => this.#ownWrites(storeKeys))
       : storeKeys.map((key) => this.#known(key, options));
     const unknown = storeKeys.filter((_, i) => written[i] === undefined);
-    const found = await this.#snapshot.getStoreKeys(unknown, this.#operation('batchGet', options));
-    return storeKeys.map((key, i) => newest(written[i], found.get(this.#context.keys.regionKey(key))));
+    return newest(written, await this.#snapshot.valuesOf(unknown, 'batchGet', this.#limited(options)));
   }
 
   /**
@@ -386,6 +385,19 @@ export class Transaction {
     await this.#writeAll(writes, {});
   }
 
+  /** @internal Like {@link Transaction.batchWrite} for latin1 keys. It does not copy the values, which must not change. */
+  async writeNamed(changes: ReadonlyMap<string, Uint8Array | undefined>): Promise<void> {
+    this.#check();
+    const { keys } = this.#context;
+    const [names, writes]: [string[], PendingWrite[]] = [[], []];
+    changes.forEach((value, name) => {
+      const key = keys.storeKey(fromLatin1(name));
+      names.push(key.length === name.length ? name : latin1(key));
+      writes.push({ key, value });
+    });
+    await this.#writeAll(writes, {}, () => this.#buffer.writeDistinct(names, writes));
+  }
+
   /**
    * @internal Buffers a write of an optimistic transaction without copying its bytes. With `mustBeNew`, it behaves like
    * {@link Transaction.insert}.
@@ -409,10 +421,14 @@ export class Transaction {
     this.#buffer.delete(this.#context.keys.storeKey(key));
   }
 
-  #writeAll(writes: readonly PendingWrite[], options: LockOptions): Promise<void> {
+  #writeAll(
+    writes: readonly PendingWrite[],
+    options: LockOptions,
+    write = (): void => this.#buffer.writeAll(writes),
+  ): Promise<void> {
     this.reserve(writes.reduce((sum, { value }) => sum + (value?.length ?? 0), 0));
     const storeKeys = writes.map(({ key }) => key);
-    return this.#write(storeKeys, options, () => this.#buffer.writeAll(writes));
+    return this.#write(storeKeys, options, write);
   }
 
   /**
@@ -532,10 +548,12 @@ export class Transaction {
     if (!this.isPessimistic) {
       const unknown = storeKeys.filter((_, i) => written[i] === undefined);
       const name = isShared ? 'batchGetForShare' : 'batchGetForUpdate';
-      const found = await this.#snapshot.getStoreKeys(unknown, this.#operation(name, options));
-      return storeKeys.map((key, i) => newest(written[i], found.get(this.#context.keys.regionKey(key))));
+      return newest(written, await this.#snapshot.valuesOf(unknown, name, this.#limited(options)));
     }
-    return storeKeys.map((key, i) => newest(written[i], values.get(latin1(key))));
+    return newest(
+      written,
+      storeKeys.filter((_, i) => written[i] === undefined).map((key) => values.get(latin1(key))),
+    );
   }
 
   // Commit and rollback
@@ -764,8 +782,13 @@ export class Transaction {
   }
 }
 
-function newest(written: PendingWrite | undefined, committed: Uint8Array | undefined): Uint8Array | undefined {
-  return written === undefined ? committed : detached(written.value);
+/** Merges the transaction's own writes of some keys with the `committed` values of the keys that it has not written. */
+function newest(
+  written: readonly (PendingWrite | undefined)[],
+  committed: readonly (Uint8Array | undefined)[],
+): (Uint8Array | undefined)[] {
+  let next = 0;
+  return written.map((write) => (write === undefined ? committed[next++] : detached(write.value)));
 }
 
 /** A private copy. Bytes stay a plain Uint8Array, because reads of the transaction's own writes return that type. */

@@ -122,15 +122,21 @@ export class WriteBuffer {
 
   /** Applies puts and deletions in order. If one of them exceeds a limit, it throws and applies none. */
   writeAll(changes: readonly Pick<BufferedWrite, 'key' | 'value'>[]): void {
-    const writes = new Map<string, BufferedWrite>();
-    for (const { key, value } of changes) {
-      const name = latin1(key);
-      writes.set(name, new BufferedWrite(key, value, this.#writes.get(name)?.mustBeNew ?? false));
-    }
+    const last = new Map(changes.map((change) => [latin1(change.key), change]));
+    this.writeDistinct([...last.keys()], [...last.values()]);
+  }
+
+  /** Like {@link writeAll}, for changes of different keys, whose latin1 forms are `names`. */
+  writeDistinct(names: readonly string[], changes: readonly Pick<BufferedWrite, 'key' | 'value'>[]): void {
     let sizeBytes = this.#sizeBytes;
-    for (const [name, write] of writes) sizeBytes += this.#growth(this.#writes.get(name), write);
+    const writes = changes.map(({ key, value }, i) => {
+      const before = this.#writes.get(names[i] as string);
+      const write = new BufferedWrite(key, value, before?.mustBeNew ?? false);
+      sizeBytes += this.#growth(before, write);
+      return write;
+    });
     this.#resize(sizeBytes);
-    for (const [name, write] of writes) this.#store(name, write);
+    for (let i = 0; i < writes.length; i++) this.#store(names[i] as string, writes[i] as BufferedWrite);
   }
 
   /**
