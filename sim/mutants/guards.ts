@@ -678,7 +678,7 @@ export const GUARDS: readonly Guard[] = [
     name: 'index-entry-unchanged',
     what: 'a pessimistic update does not write an unchanged index entry',
     scenario: 'tables',
-    edits: [['|| «state.isPessimistic» || !areEqual', 'false']],
+    edits: [["index.state !== 'public' || «state.isPessimistic»;", 'false']],
   },
   {
     name: 'schema-lease-ignored',

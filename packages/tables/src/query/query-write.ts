@@ -16,7 +16,8 @@ import { type QueryParts, QueryRun } from './query-run.ts';
 export function changeOf(handle: Uint8Array, assignments: Assignments | undefined): RowChange {
   const after = (layout: Layout, before: Values | undefined): Values | undefined => {
     const row = before && assignments && layout.assign(before, assignments);
-    if (row === undefined || equalBytes(layout.handleOf(row), handle)) return row;
+    const keepsKey = assignments?.layout.primary.every(({ place }) => assignments.values[place] === undefined);
+    if (row === undefined || keepsKey || equalBytes(layout.handleOf(row), handle)) return row;
     throw new InvalidArgumentError(
       `table ${layout.name}: an update cannot change the primary key; delete the row and insert a new one`,
     );

@@ -80,6 +80,8 @@ export function afterPendingQueries(
   if (columns === undefined || earlier === undefined) return undefined;
   const found = new Set<Latch>();
   for (const [columnId, values] of columns) {
+    // The call's own query is pending too, and often alone.
+    if (values.size === 1 && isOnlyLater(values.values().next().value as Set<PendingQuery>, earlier.position)) continue;
     const place = layout.columns.find(({ id }) => id === columnId)?.place;
     for (const row of changes.flatMap(({ before, after }) => [before, after]).filter((one) => one !== undefined)) {
       const sets = place === undefined ? values.values() : [values.get(keyOf(row[place])) ?? []];
@@ -93,4 +95,8 @@ export function afterPendingQueries(
     }
   }
   return found.size === 0 ? undefined : txn.waitForWrites(earlier.among([...found], txn), options);
+}
+
+function isOnlyLater(queries: ReadonlySet<PendingQuery>, position: number): boolean {
+  return queries.size === 1 && (queries.values().next().value as PendingQuery).latch.position >= position;
 }

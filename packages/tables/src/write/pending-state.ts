@@ -1,5 +1,5 @@
 /** The keys that one write has read, with its changes on top. The transaction receives the changes all at once. */
-import { fromLatin1, latin1 } from '@tessera/base';
+import { latin1 } from '@tessera/base';
 import type { CallOptions, ReadKeys, Transaction } from '@tessera/client-core';
 import { readForWrite } from './unique-scan.ts';
 
@@ -45,6 +45,12 @@ export class PendingState {
     return values;
   }
 
+  /** Takes a value that the caller has read, and returns whether there is one. */
+  assume(key: Uint8Array, value: Uint8Array | undefined): boolean {
+    if (value !== undefined) this.#stored.set(latin1(key), value);
+    return value !== undefined;
+  }
+
   isLoaded(key: Uint8Array): boolean {
     return this.#stored.has(latin1(key));
   }
@@ -60,8 +66,7 @@ export class PendingState {
 
   write(): Promise<void> {
     const base = this.#base;
-    if (base === undefined)
-      return this.#txn.batchWrite(Array.from(this.#written, ([name, value]) => [fromLatin1(name), value] as const));
+    if (base === undefined) return this.#txn.writeNamed(this.#written);
     for (const [name, value] of this.#written) {
       if (!base.#written.has(name)) base.#addedBytes += name.length + (value?.length ?? 0);
       base.#written.set(name, value);

@@ -5,6 +5,8 @@ export interface RowChange {
   readonly handle: Uint8Array;
   /** The keys of the unique entries that the change is known to need, which are read together with the row. */
   readonly uniqueKeys?: readonly Uint8Array[] | undefined;
+  /** The encoded row, if the transaction has just read it as a write does. It is then not read again. */
+  readonly stored?: Uint8Array | undefined;
   /**
    * Returns the new row, undefined to delete it, or `SKIP` to leave it as it is. Throws to reject the whole write.
    * `before` is undefined if the row does not exist or has expired.

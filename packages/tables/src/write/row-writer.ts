@@ -114,7 +114,10 @@ async function loadRows(
   keys: readonly Uint8Array[],
 ): Promise<(Uint8Array | undefined)[]> {
   const entryKeys = state.isPessimistic ? [] : changes.flatMap(({ uniqueKeys = [] }) => uniqueKeys);
-  return (await state.load(keys.concat(entryKeys))).slice(0, keys.length);
+  const unread = keys.filter((key, i) => !state.assume(key, changes[i]?.stored));
+  const values = await state.load(unread.concat(entryKeys));
+  let next = 0;
+  return changes.map(({ stored }) => stored ?? values[next++]);
 }
 
 function loadUnique(state: PendingState, entries: readonly EntryChange[]): Promise<unknown> {
@@ -223,13 +226,15 @@ function stageRows(
       state.set(concatBytes(tracking.prefix, handle), REVISIT);
     }
     for (const index of layout.indexes) {
+      // An unchanged entry is written too if the backfill may not have reached it, or if the transaction is
+      // pessimistic: it changes the newest row, whose entry may be missing from the snapshot that its queries read.
+      // A backfill also relies on this write to conflict with it (`index-fill.ts`).
+      const isAlwaysWritten = index.state !== 'public' || state.isPessimistic;
+      if (!isAlwaysWritten && keeps(index.columns, before, after) && keeps(layout.primary, before, after)) continue;
       const removed = before && layout.entryOf(index, handle, before);
       const added = after && index.state !== 'deleting' ? layout.entryOf(index, handle, after) : undefined;
       if (added !== undefined && added.key.length !== removed?.key.length) layout.checkedKey(added.key, index);
-      // An unchanged entry is written too if the backfill may not have reached it, or if the transaction is
-      // pessimistic: it changes the newest row, whose entry may be missing from the snapshot that its queries read.
-      const isNeeded = index.state !== 'public' || state.isPessimistic || !areEqual(removed, added);
-      if (isNeeded) entries.push({ index, handle, after, removed, added });
+      if (isAlwaysWritten || !areEqual(removed, added)) entries.push({ index, handle, after, removed, added });
     }
     return { before: visible, after, wasExpired };
   });
@@ -254,6 +259,13 @@ function stageEntry(state: PendingState, layout: Layout, { index, handle, after,
 
 export function duplicate(layout: Layout, columns: readonly Column[], values: Values): DuplicateRowError {
   return new DuplicateRowError(layout.name, layout.pick(columns, values));
+}
+
+/** Whether a change has carried the values of these columns over, which is cheaper to test than their equality. */
+function keeps(columns: readonly Column[], before: Values | undefined, after: Values | undefined): boolean {
+  if (before === undefined || after === undefined) return false;
+  for (const { place } of columns) if (!Object.is(before[place], after[place])) return false;
+  return true;
 }
 
 function areEqual(a: IndexEntry | undefined, b: IndexEntry | undefined): boolean {
