@@ -8,13 +8,16 @@ export type ReadObserver = (start: Uint8Array, end?: Uint8Array) => void;
 const observers = new AsyncLocalStorage<ReadObserver | undefined>();
 let running = 0;
 
-/** Calls `work`, and reports its reads to `observer` instead of the caller's observer. */
-export async function observeReads<T>(observer: ReadObserver | undefined, work: () => T | Promise<T>): Promise<T> {
+/** Calls `work`, and reports its reads to `observer` instead of the caller's observer. Synchronous work costs no promise. */
+export function observeReads<T>(observer: ReadObserver | undefined, work: () => T | Promise<T>): T | Promise<T> {
   running++;
+  let isPending = false;
   try {
-    return await observers.run(observer, work);
+    const result = observers.run(observer, work);
+    isPending = typeof (result as Promise<T> | undefined)?.then === 'function';
+    return isPending ? Promise.resolve(result).finally(() => running--) : result;
   } finally {
-    running--;
+    if (!isPending) running--;
   }
 }
 

@@ -220,7 +220,7 @@ export async function readStored(
 export async function tableHint(client: TableClient, name: string, options: CallOptions = {}): Promise<string> {
   const namespace = name.slice(0, name.indexOf('/') + 1);
   // A migration that catches the error must not count as having read all definitions.
-  const tables = await observeReads(undefined, () => storedTables(client, options, namespace)).catch(() => undefined);
+  const tables = await observeReads(undefined, () => storedTables(client, options, namespace).catch(() => undefined));
   if (tables === undefined) return '';
   const names = tables
     .filter((table) => !table.name.endsWith(LOG_TABLE))

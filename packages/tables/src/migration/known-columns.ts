@@ -22,15 +22,15 @@ const WATCHER: object = new Proxy(Object.prototype, {
 });
 
 /**
- * Returns a function that throws if a column that `row` lacks has been read meanwhile. The read itself does not throw, because
- * the callback could catch that.
+ * Returns a function that returns an error if a column that `row` lacks has been read meanwhile. The read itself does not
+ * throw, because the callback could catch that.
  */
-export function watchColumns(table: string, row: object): () => void {
+export function watchColumns(table: string, row: object): () => Error | undefined {
   Object.setPrototypeOf(row, WATCHER);
   return () => {
     const unknown = UNKNOWN.get(row);
-    if (unknown === undefined) return;
+    if (unknown === undefined) return undefined;
     const hint = nameHint(unknown, Object.keys(row), 'columns');
-    throw new InvalidArgumentError(`table ${table} has no column "${unknown}", which the callback has read; ${hint}`);
+    return new InvalidArgumentError(`table ${table} has no column "${unknown}", which the callback has read; ${hint}`);
   };
 }

@@ -869,3 +869,28 @@ tableTest('baseline: a database may skip the release of an earlier one, and roll
   assert.deepEqual(await client.migrate([baselineOf('B2', 'a', 'b', 'c'), ...named('d')]), ['B2', 'd']);
   assert.deepEqual(await client.migrate([baselineOf('B', 'a', 'b'), ...named('c')]), []);
 });
+
+tableTest(
+  'updateRows: growing batches change each row once, also one that is written before or during its batch',
+  async (client) => {
+    const table = await client.table(V1);
+    const rows = products(1500);
+    const late = rows.filter(({ id }) => id % 100 === 99 && id < 1400);
+    await table.insert(rows.filter((row) => !late.includes(row)));
+    const writes = new Map<number, () => Promise<unknown>>([
+      [0, () => table.insert(late)],
+      // This row is at the end of a large batch, so the locked attempt does not reach it.
+      [400, () => table.patch(880, { name: 'changed' })],
+      [1000, () => table.delete(1010)],
+    ]);
+    const change = ({ id, price }: Record<string, number>): object | Promise<object> => {
+      const write = writes.get(id as number);
+      writes.delete(id as number);
+      const changes = { price: (price as number) + 1 };
+      return write === undefined ? changes : write().then(() => changes);
+    };
+    await client.migrate(one((m) => m.updateRows('products', change, { id: 'raise' })));
+    const raised = rows.map((row) => ({ ...row, price: row.id + 1, ...(row.id === 880 && { name: 'changed' }) }));
+    assert.deepEqual(await table.all(), raised.toSpliced(1010, 1));
+  },
+);

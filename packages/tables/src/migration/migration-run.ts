@@ -194,7 +194,7 @@ export class MigrationRun<Tx> {
   }
 
   /** Calls a callback of the application. A step that it awaited would wait for the callback forever. */
-  call<T>(callback: () => T | Promise<T>): Promise<T> {
+  call<T>(callback: () => T | Promise<T>): T | Promise<T> {
     return observeReads(
       (start, end) => void this.#reads.add(start, end),
       () => runCallback(this, callback),

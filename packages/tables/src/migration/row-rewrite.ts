@@ -18,7 +18,18 @@
  *
  * Each method here performs one transition inside the transaction that also records it (`migration-log.ts`).
  */
-import { assert, concatBytes, describeError, fromHex, must, successor, toHex } from '@tessera/base';
+import {
+  assert,
+  compareBytes,
+  concatBytes,
+  describeError,
+  equalBytes,
+  fromHex,
+  type KeySpan,
+  must,
+  successor,
+  toHex,
+} from '@tessera/base';
 import type { BatchSizer, Transaction, TxnContext } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
@@ -33,7 +44,7 @@ import { findNamed, type StoredColumn, type StoredTable } from '../definition/st
 import { ConstraintError, DuplicateRowError } from '../definition/table-errors.ts';
 import { rangeOfPrefix, revisitPrefix, rowPrefix } from '../definition/table-keys.ts';
 import { changeOf } from '../query/query-write.ts';
-import { batchesOf } from '../schema/index-audit.ts';
+import { batchesOf, readBatch } from '../schema/index-audit.ts';
 import { finishDrops } from '../schema/index-drop.ts';
 import {
   asRewritten,
@@ -50,8 +61,10 @@ import { readForWrite } from '../write/unique-scan.ts';
 import { watchColumns } from './known-columns.ts';
 import type { Progress } from './migration-record.ts';
 
-/** Larger batches are hardly faster, and conflict with more writers. */
+/** The size of the first batch, and the most rows that a batch locks. */
 export const BATCH_ROWS = 128;
+/** Batches double up to this size until one loses to a writer. Larger ones are hardly faster, and delay the application. */
+const UNLOCKED_ROWS_MAX = 512;
 /** This leaves room in a transaction for rows that grow, and for their index entries. */
 export const BATCH_BYTES = 4 * 1024 * 1024;
 /** A batch calls no further callback after this time, so that a slow one loses little work to a writer or a crash. */
@@ -85,6 +98,8 @@ export class RowRewrite {
   #live: LiveTable | undefined;
   /** The number of rows that the latest attempt without locks has converted. */
   #convertedRows = 0;
+  /** The size of the next attempt without locks. */
+  #unlockedRows = BATCH_ROWS;
   /** The start of the latest batch, and the number of times that it has given up its locks there. */
   #stalledAt = '';
   #sizer: BatchSizer | undefined;
@@ -170,15 +185,68 @@ export class RowRewrite {
     const revisits = revisitPrefix(table.id, must(progress.rewriteId, 'an id'));
     const prefix = progress.phase === 'scan' ? layout.rowPrefix : revisits;
     const keyOf = (handle: string): Uint8Array => concatBytes(prefix, must(fromHex(handle), 'a stored handle'));
-    const limit = txn.isPessimistic ? Math.max(this.#convertedRows, 1) : this.#txn.core.batchSize(BATCH_ROWS);
-    const found: Uint8Array[] = [];
-    for await (const { key } of txn.scan({ start: keyOf(start), end: keyOf(end), limit, keyOnly: true })) {
-      found.push(key.slice(prefix.length));
-    }
-    const rowKeys = found.map((handle) => layout.rowKey(handle));
+    const limit = txn.isPessimistic
+      ? Math.min(Math.max(this.#convertedRows, 1), BATCH_ROWS)
+      : this.#txn.core.batchSize(this.#unlockedRows);
+    const range = { start: keyOf(start), end: keyOf(end) };
+    const isScanned = progress.phase === 'scan' && !txn.isPessimistic;
+    const { rows, isLast } = await (isScanned
+      ? scanRows(txn, range, limit)
+      : this.#fetchRows(txn, layout, prefix, range, limit));
     const convert = converterOf(table, layout, plan);
     const changes: RowChange[] = [];
     const handles: Uint8Array[] = [];
+    const { clock, tasks } = this.#txn.env;
+    const startMs = clock.monotonicMs();
+    let sizeBytes = 0;
+    for (const { key, value } of rows) {
+      const elapsedMs = clock.monotonicMs() - startMs;
+      if (sizeBytes > BATCH_BYTES || (handles.length > 0 && elapsedMs >= BATCH_MS)) break;
+      if (!txn.isPessimistic && !tasks.background.mayRun()) await tasks.background.yield();
+      const handle = key.slice(layout.rowPrefix.length);
+      if (value !== undefined) {
+        const values = layout.readRow(key, value);
+        const { result, isSettled } = this.#conversions.of(layout, handle, values, convert);
+        if (
+          txn.isPessimistic &&
+          !isSettled &&
+          !(await endsWithin(clock, LOCKED_MS - elapsedMs, Promise.resolve(result)))
+        ) {
+          if (handles.length > 0 || ++this.#stalls < STALLS_MAX) break;
+          const text = 'it changes faster than the callback converts it; make the callback faster, or stop the writers';
+          throw failureOf(describeRow(layout, values), new InvalidArgumentError(text));
+        }
+        const change = result instanceof Promise ? await result : result;
+        if (change !== undefined) changes.push({ handle, after: change.after, stored: value });
+        sizeBytes += value.length;
+      }
+      handles.push(handle);
+    }
+    if (!txn.isPessimistic) this.#convertedRows = handles.length;
+    this.#unlockedRows = txn.isPessimistic
+      ? BATCH_ROWS
+      : Math.min(Math.max(2 * handles.length, BATCH_ROWS), UNLOCKED_ROWS_MAX);
+    if (handles.length === 0 && rows.length > 0) return { ...progress, range: [start, end] };
+    if (start !== this.#stalledAt) this.#stalls = 0;
+    this.#stalledAt = start;
+    try {
+      await writeRows(txn, live, changes, NEVER_EXPIRED, {});
+    } catch (error) {
+      if (!(error instanceof DuplicateRowError || error instanceof ConstraintError)) throw error;
+      throw new RewriteFailure(error.message.replace(/ \(migrating \d+\)/, ''), { cause: error });
+    }
+    // A row that the scan has rewritten must not be rewritten again for an earlier write.
+    await unlist(txn, revisits, handles);
+    const next = isLast && handles.length === rows.length ? end : toHex(successor(handles.at(-1) as Uint8Array));
+    return { ...progress, rows: progress.rows + handles.length, ...(next !== end && { range: [next, end] }) };
+  }
+
+  /** Reads the rows whose handles follow `prefix` in the first keys of `range`. A pessimistic transaction locks them. */
+  async #fetchRows(txn: Transaction, layout: Layout, prefix: Uint8Array, range: KeySpan, limit: number): Promise<Rows> {
+    const rowKeys: Uint8Array[] = [];
+    for await (const { key } of txn.scan({ ...range, limit, keyOnly: true })) {
+      rowKeys.push(layout.rowKey(key.subarray(prefix.length)));
+    }
     const stored: (Uint8Array | undefined)[] = [];
     this.#sizer ??= this.#txn.core.newBatchSizer();
     let readBytes = 0;
@@ -189,45 +257,42 @@ export class RowRewrite {
       readBytes += this.#sizer.record(values);
       if (readBytes > BATCH_BYTES) break;
     }
-    const { clock } = this.#txn.env;
-    const startMs = clock.monotonicMs();
-    let sizeBytes = 0;
-    for (const [i, value] of stored.entries()) {
-      const elapsedMs = clock.monotonicMs() - startMs;
-      if (sizeBytes > BATCH_BYTES || (i > 0 && elapsedMs >= BATCH_MS)) break;
-      const handle = found[i] as Uint8Array;
-      if (value !== undefined) {
-        const values = layout.readRow(rowKeys[i] as Uint8Array, value);
-        const { result, isSettled } = this.#conversions.of(layout, handle, values, convert);
-        if (txn.isPessimistic && !isSettled && !(await endsWithin(clock, LOCKED_MS - elapsedMs, result))) {
-          if (i > 0 || ++this.#stalls < STALLS_MAX) break;
-          const text = 'it changes faster than the callback converts it; make the callback faster, or stop the writers';
-          throw failureOf(describeRow(layout, values), new InvalidArgumentError(text));
-        }
-        const change = await result;
-        if (change !== undefined) changes.push(change);
-        sizeBytes += value.length;
-      }
-      handles.push(handle);
-    }
-    if (!txn.isPessimistic) this.#convertedRows = handles.length;
-    if (handles.length === 0 && found.length > 0) return { ...progress, range: [start, end] };
-    if (start !== this.#stalledAt) this.#stalls = 0;
-    this.#stalledAt = start;
-    try {
-      await writeRows(txn, live, changes, NEVER_EXPIRED, {});
-    } catch (error) {
-      if (!(error instanceof DuplicateRowError || error instanceof ConstraintError)) throw error;
-      throw new RewriteFailure(error.message.replace(/ \(migrating \d+\)/, ''), { cause: error });
-    }
-    // A row that the scan has rewritten must not be rewritten again for an earlier write.
-    const revisitKeys = handles.map((handle) => concatBytes(revisits, handle));
-    const listed = await readForWrite(txn, revisitKeys, {});
-    await txn.batchWrite(revisitKeys.flatMap((key, i) => (listed[i] === undefined ? [] : [[key, undefined] as const])));
-    const isLast = found.length < limit && handles.length === found.length;
-    const next = isLast ? end : toHex(successor(handles.at(-1) as Uint8Array));
-    return { ...progress, rows: progress.rows + handles.length, ...(next !== end && { range: [next, end] }) };
+    const rows = stored.map((value, i) => ({ key: rowKeys[i] as Uint8Array, value }));
+    return { rows, isLast: rowKeys.length < limit && rows.length === rowKeys.length };
   }
+}
+
+interface Rows {
+  /** A row that has been deleted since it was listed has no value. */
+  readonly rows: readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[];
+  /** Whether no further rows are in the range. */
+  readonly isLast: boolean;
+}
+
+async function scanRows(txn: Transaction, range: KeySpan, limit: number): Promise<Rows> {
+  const { pairs, rest } = await readBatch(txn.readView(range).snapshot, range, limit);
+  return { rows: pairs, isLast: rest === undefined };
+}
+
+/** Deletes the revisit keys of the rows with these sorted handles. */
+async function unlist(txn: Transaction, revisits: Uint8Array, handles: readonly Uint8Array[]): Promise<void> {
+  const keyOf = (handle: Uint8Array): Uint8Array => concatBytes(revisits, handle);
+  const [first, last] = [handles[0], handles.at(-1)];
+  if (first === undefined || last === undefined) return;
+  let listed: Uint8Array[] = [];
+  if (txn.isPessimistic) {
+    const keys = handles.map(keyOf);
+    const values = await readForWrite(txn, keys, {});
+    listed = keys.filter((_, i) => values[i] !== undefined);
+  } else {
+    let at = 0;
+    for await (const { key } of txn.scan({ start: keyOf(first), end: successor(keyOf(last)), keyOnly: true })) {
+      const handle = key.subarray(revisits.length);
+      while (compareBytes(handles[at] as Uint8Array, handle) < 0) at++;
+      if (equalBytes(handles[at] as Uint8Array, handle)) listed.push(key);
+    }
+  }
+  await txn.batchWrite(listed.map((key) => [key, undefined]));
 }
 
 /** Returns undefined if the table was dropped, or has no rewrite of this step. */
@@ -273,46 +338,63 @@ export async function convertDefault(
   }
 }
 
-type Assigner = (values: Values, row: PlainRow) => Promise<Assignments | undefined>;
+interface Assigner {
+  /** Returns the result of the callback, or {@link KEPT} without calling it. */
+  compute(values: Values, row: PlainRow): unknown;
+  assignmentsOf(computed: unknown): Assignments | undefined;
+}
+
+const KEPT = Symbol('kept');
 
 function assignerOf(table: StoredTable, layout: Layout, { target, compute }: RewritePlan): Assigner {
   const stored = table.columns.find(({ id }) => id === table.rewrite?.columnId) as StoredColumn;
   if (target === undefined) {
-    return async (_, row) => {
-      const changes = await compute(row, stored);
-      return changes === undefined ? undefined : layout.parseChanges(changes as PlainRow);
+    return {
+      compute: (_, row) => compute(row, stored),
+      assignmentsOf: (changes) => (changes === undefined ? undefined : layout.parseChanges(changes as PlainRow)),
     };
   }
   assert(stored !== undefined, 'a rewrite with a target has a column');
   const { place, name } = layout.column(stored.name);
   const column = new Column(stored.id, target.name, finalColumn(stored, target).type, place);
   const replaced = findNamed(table.columns, target.name) ?? stored;
-  return async (values, row) => {
+  return {
     // A column that applications can already write keeps its values. Reading it from `row` records the dependency.
-    if (stored.becomes === undefined && (row[name] !== null || values[place] !== null)) return undefined;
-    const assigned: Assignments['values'] = [];
-    assigned[place] = column.toStored(await compute(row, replaced));
-    return { layout, values: assigned };
+    compute: (values, row) =>
+      stored.becomes === undefined && (row[name] !== null || values[place] !== null) ? KEPT : compute(row, replaced),
+    assignmentsOf(value) {
+      if (value === KEPT) return undefined;
+      const assigned: Assignments['values'] = [];
+      assigned[place] = column.toStored(value);
+      return { layout, values: assigned };
+    },
   };
 }
 
+/** HOT: a synchronous callback costs no promise. */
 function converterOf(table: StoredTable, layout: Layout, plan: RewritePlan): Convert {
-  const assign = assignerOf(table, layout, plan);
-  return async (handle, values, row) => {
-    try {
-      const checkColumns = watchColumns(layout.name, row);
-      let assignments: Assignments | undefined;
-      try {
-        assignments = await assign(values, row);
-      } finally {
-        checkColumns();
-      }
+  const assigner = assignerOf(table, layout, plan);
+  return (handle, values, row) => {
+    const unknownColumn = watchColumns(layout.name, row);
+    const finish = (computed: unknown): RowChange | undefined => {
+      const assignments = assigner.assignmentsOf(computed);
+      const misread = unknownColumn();
+      if (misread !== undefined) throw misread;
       const change = assignments && changeOf(handle, assignments);
       // This reports an overflow or a changed primary key together with the row.
-      change?.after(layout, values);
+      if (plan.target === undefined) change?.after(layout, values);
       return change;
-    } catch (cause) {
+    };
+    const fail = (error: unknown): never => {
+      const cause = unknownColumn() ?? error;
       throw new RewriteFailure(`${describeRow(layout, values)}: ${describeError(cause)}`, { cause });
+    };
+    try {
+      const computed = assigner.compute(values, row);
+      const isAsync = typeof (computed as Partial<PromiseLike<unknown>> | undefined)?.then === 'function';
+      return isAsync ? Promise.resolve(computed).then(finish).catch(fail) : finish(computed);
+    } catch (error) {
+      return fail(error);
     }
   };
 }

@@ -9,44 +9,49 @@ import { equalBytes, latin1 } from '@tessera/base';
 import type { Layout, PlainRow, Values } from '../definition/layout.ts';
 import type { RowChange } from '../write/row-writer.ts';
 
-/** Returns the change of a row, or undefined to leave it as it is. */
-export type Convert = (handle: Uint8Array, values: Values, row: PlainRow) => Promise<RowChange | undefined>;
+/** The change of a row, or undefined to leave it as it is. */
+type Result = RowChange | undefined | Promise<RowChange | undefined>;
+
+export type Convert = (handle: Uint8Array, values: Values, row: PlainRow) => Result;
 
 interface Conversion {
   readonly values: Values;
-  /** The places of the columns that the callback has not read. */
-  readonly unread: ReadonlySet<number>;
-  readonly result: Promise<RowChange | undefined>;
+  /** The places of the columns that the callback has not read, if its reads were observed. */
+  readonly unread: ReadonlySet<number> | undefined;
+  readonly result: Result;
   isSettled: boolean;
 }
 
 export class RowConversions {
   readonly #byHandle = new Map<string, Conversion>();
-  #columnIds = '';
+  #layout: Layout | undefined;
 
   /** Returns the result for a row with these values, and calls `convert` if there is none. */
   of(layout: Layout, handle: Uint8Array, values: Values, convert: Convert): Readonly<Conversion> {
-    const columnIds = layout.columns.map(({ id }) => id).join();
     // A definition has added a column, so the places of the values have changed.
-    if (columnIds !== this.#columnIds) this.#byHandle.clear();
-    this.#columnIds = columnIds;
-    const known = this.#byHandle.get(latin1(handle));
+    if (layout !== this.#layout && columnIdsOf(layout) !== columnIdsOf(this.#layout)) this.#byHandle.clear();
+    this.#layout = layout;
+    const name = latin1(handle);
+    const known = this.#byHandle.get(name);
     if (known !== undefined && isValid(layout, known, values)) return known;
     const row = layout.rowOf(values);
-    const unread = new Set<number>();
-    if (known !== undefined) observeReads(layout, row, unread);
-    const conversion = { values, unread, result: convert(handle, values, row), isSettled: false };
-    const settle = (): void => {
-      conversion.isSettled = true;
-    };
-    conversion.result.then(settle, settle);
-    this.#byHandle.set(latin1(handle), conversion);
+    const unread = known && observeReads(layout, row);
+    const result = convert(handle, values, row);
+    const conversion = { values, unread, result, isSettled: !(result instanceof Promise) };
+    if (result instanceof Promise) {
+      const settle = (): void => {
+        conversion.isSettled = true;
+      };
+      result.then(settle, settle);
+    }
+    this.#byHandle.set(name, conversion);
     return conversion;
   }
 
   /** Waits for the calls that an attempt has left running. */
   async settle(): Promise<void> {
-    for (const { result, isSettled } of this.#byHandle.values()) if (!isSettled) await result.catch(() => {});
+    for (const { result, isSettled } of this.#byHandle.values())
+      if (!isSettled) await Promise.resolve(result).catch(() => {});
   }
 
   /** Forgets the results for the rows before `handle`. */
@@ -62,11 +67,17 @@ export class RowConversions {
 
 function isValid(layout: Layout, { values, unread, isSettled }: Conversion, current: Values): boolean {
   const encode = (row: Values): Uint8Array =>
-    layout.rowValue(isSettled ? row.map((value, place) => (unread.has(place) ? null : value)) : row);
+    layout.rowValue(isSettled ? row.map((value, place) => (unread?.has(place) ? null : value)) : row);
   return equalBytes(encode(values), encode(current));
 }
 
-function observeReads(layout: Layout, row: Record<string, unknown>, unread: Set<number>): void {
+function columnIdsOf(layout: Layout | undefined): string | undefined {
+  return layout?.columns.map(({ id }) => id).join();
+}
+
+/** Returns the places of the columns of `row` that have not been read yet. */
+function observeReads(layout: Layout, row: Record<string, unknown>): Set<number> {
+  const unread = new Set<number>();
   for (const { name, place } of layout.shown) {
     let value = row[name];
     unread.add(place);
@@ -79,4 +90,5 @@ function observeReads(layout: Layout, row: Record<string, unknown>, unread: Set<
     };
     Object.defineProperty(row, name, { get, set });
   }
+  return unread;
 }
