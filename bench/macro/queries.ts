@@ -10,7 +10,14 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { Prng } from '@tessera/base';
 import { op, open, type Query } from '@tessera/kv';
-import { drawIndexes, drawQuery, drawRows, type Indexes, SKEWED_COLUMNS, sqliteTable } from '../../tests/support/drawn-queries.ts';
+import {
+  drawIndexes,
+  drawQuery,
+  drawRows,
+  type Indexes,
+  SKEWED_COLUMNS,
+  sqliteTable,
+} from '../../tests/support/drawn-queries.ts';
 import type { Row } from '../harness/row.ts';
 import { scaled } from '../harness/scaled.ts';
 
@@ -22,7 +29,13 @@ const ROWS = scaled(60_000);
 const WARM_UP_MS = scaled(20_000);
 const WINDOW_MS = scaled(150);
 const WINDOWS = 3;
-const INDEXES: Indexes = { byState: ['state'], byOwner: ['owner'], byDue: ['due'], byName: ['name'], byTeam: ['team', 'due'] };
+const INDEXES: Indexes = {
+  byState: ['state'],
+  byOwner: ['owner'],
+  byDue: ['due'],
+  byName: ['name'],
+  byTeam: ['team', 'due'],
+};
 const TEAMS = Array.from({ length: 20 }, (_, i) => 10 + i);
 const IDS = Array.from({ length: ROWS / 30 }, (_, i) => (i * 7919) % ROWS);
 const ALL = 'SELECT * FROM things WHERE';
@@ -34,16 +47,36 @@ const EVERYDAY: readonly Case[] = [
   [`${ALL} owner = 500 OR owner = 900`, (things) => things.filter(op.or({ owner: 500 }, { owner: 900 })).all()],
   [
     `${ALL} owner = 500 OR due = 9000 ORDER BY id DESC LIMIT 20`,
-    (things) => things.filter(op.or({ owner: 500 }, { due: 9000 })).orderBy('id', 'desc').limit(20).all(),
+    (things) =>
+      things
+        .filter(op.or({ owner: 500 }, { due: 9000 }))
+        .orderBy('id', 'desc')
+        .limit(20)
+        .all(),
   ],
   [`${ALL} name LIKE 'abh%'`, (things) => things.filter({ name: op.startsWith('abh') }).all()],
-  [`${ALL} team = 7 ORDER BY due DESC LIMIT 20`, (things) => things.filter({ team: 7 }).orderBy('due', 'desc').limit(20).all()],
+  [
+    `${ALL} team = 7 ORDER BY due DESC LIMIT 20`,
+    (things) => things.filter({ team: 7 }).orderBy('due', 'desc').limit(20).all(),
+  ],
   [`${ALL} owner = 777 ORDER BY due LIMIT 5`, (things) => things.filter({ owner: 777 }).orderBy('due').limit(5).all()],
   [
     `${ALL} team IN (${TEAMS}) ORDER BY due DESC LIMIT 20`,
-    (things) => things.filter({ team: op.in(TEAMS) }).orderBy('due', 'desc').limit(20).all(),
+    (things) =>
+      things
+        .filter({ team: op.in(TEAMS) })
+        .orderBy('due', 'desc')
+        .limit(20)
+        .all(),
   ],
-  [`${ALL} id IN (${IDS}) ORDER BY id`, (things) => things.filter({ id: op.in(IDS) }).orderBy('id').all()],
+  [
+    `${ALL} id IN (${IDS}) ORDER BY id`,
+    (things) =>
+      things
+        .filter({ id: op.in(IDS) })
+        .orderBy('id')
+        .all(),
+  ],
   ['SELECT max(due) FROM things', (things) => things.max('due')],
   ['SELECT count(*) FROM things', (things) => things.count()],
   ["SELECT count(*) FROM things WHERE state = 'closed'", (things) => things.filter({ state: 'closed' }).count()],
@@ -52,7 +85,8 @@ const EVERYDAY: readonly Case[] = [
   ['SELECT sum(score) FROM things WHERE team = 7', (things) => things.filter({ team: 7 }).sum('score')],
   [
     'SELECT owner, sum(team) total FROM things GROUP BY owner ORDER BY total DESC LIMIT 10',
-    (things) => things.groupBy('owner').aggregate({ total: { sum: 'team' } }, { orderBy: { total: 'desc' }, limit: 10 }),
+    (things) =>
+      things.groupBy('owner').aggregate({ total: { sum: 'team' } }, { orderBy: { total: 'desc' }, limit: 10 }),
   ],
 ];
 
@@ -70,7 +104,12 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
     using sqlite = new DatabaseSync(join(directory.path, 'sqlite'));
     sqliteTable(sqlite, rows, indexes);
     await using db = await open(join(directory.path, 'tessera'));
-    const definition = { name: 'things', columns: SKEWED_COLUMNS, primaryKey: 'id', uniqueIndexes: { byCode: ['code'] } } as const;
+    const definition = {
+      name: 'things',
+      columns: SKEWED_COLUMNS,
+      primaryKey: 'id',
+      uniqueIndexes: { byCode: ['code'] },
+    } as const;
     const things = await db.table({ ...definition, indexes: indexes as Record<string, ['id']> });
     for (let at = 0; at < rows.length; at += 2000) await things.insert(rows.slice(at, at + 2000));
     await compare(name, things, sqlite, cases);
@@ -97,12 +136,20 @@ async function compare(name: string, things: Things, sqlite: DatabaseSync, cases
     }
     ratios.push(ours / theirs);
     if (ours > Math.max(200, 10 * theirs)) missed++;
-    const figures = [ours.toFixed(0).padStart(10), theirs.toFixed(0).padStart(10), (ours / theirs).toFixed(1).padStart(7)];
-    console.log(`${figures.join(' ')}  ${sql.replace(/\(([^,()]+,){3,}[^,()]+\)/g, (list) => `(${list.split(',').length} values)`)}`);
+    const figures = [
+      ours.toFixed(0).padStart(10),
+      theirs.toFixed(0).padStart(10),
+      (ours / theirs).toFixed(1).padStart(7),
+    ];
+    console.log(
+      `${figures.join(' ')}  ${sql.replace(/\(([^,()]+,){3,}[^,()]+\)/g, (list) => `(${list.split(',').length} values)`)}`,
+    );
   }
   const mean = Math.exp(ratios.reduce((sum, ratio) => sum + Math.log(ratio), 0) / ratios.length);
   const range = `${Math.min(...ratios).toFixed(1)} to ${Math.max(...ratios).toFixed(1)}`;
-  console.log(`${name}: geometric mean ${mean.toFixed(1)}, range ${range}; ${missed} of ${cases.length} exceed both 10 times and 0.2 ms\n`);
+  console.log(
+    `${name}: geometric mean ${mean.toFixed(1)}, range ${range}; ${missed} of ${cases.length} exceed both 10 times and 0.2 ms\n`,
+  );
 }
 
 /** Returns the CPU time of all threads for one call. */

@@ -43,13 +43,13 @@ export interface QueryPlan extends PlanAccess {
   readonly rowsReturned?: number;
 }
 
-function describe({ index, touched, groups, isScanned }: Access): PlanAccess {
+function describe({ index, touched, groups, isScanned, isDecoded }: Access): PlanAccess {
   return {
     access: index !== undefined ? 'index' : touched.length > 0 ? 'primary key' : 'full scan',
     index: index?.name,
     restricted: touched.map(({ name }) => name),
     ranges: groups.reduce((sum, { ranges }) => sum + ranges.length, 0),
-    isCovering: index !== undefined && isScanned,
+    isCovering: index !== undefined && (isScanned || isDecoded),
   };
 }
 

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { concatBytes, latin1 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import * as fc from 'fast-check';
@@ -199,6 +200,22 @@ test('query: random queries over random rows match a reference implementation', 
         return 0;
       });
       assert.deepEqual(await run(sorted.all()), inOrder.slice(0, limit ?? undefined).map(stored));
+
+      // Only these columns are needed, so an index may answer alone.
+      for (const [name, direction] of [...order, ...indexes.map(([first]) => [first as Name, 'descending'] as const)]) {
+        const found = await run(
+          asked
+            .orderBy(name, direction)
+            .select(name)
+            .limit(limit ?? 100)
+            .all(),
+        );
+        const sign = direction === 'ascending' ? 1 : -1;
+        const expected = kept.map((one) => one[name]).sort((a, b) => sign * compare(name, a, b));
+        const namesOf = (values: readonly unknown[]): string[] => values.map((value) => groupName(name, value));
+        assert.deepEqual(namesOf(found.map((one) => one[name])), namesOf(expected.slice(0, limit ?? undefined)));
+        assert.ok(found.every((one) => kept.some((row) => isDeepStrictEqual(stored(row)[name], one[name]))));
+      }
 
       const limited = limit === null ? asked : asked.limit(limit);
       assert.equal((await run(limited.all())).length, Math.min(limit ?? kept.length, kept.length));

@@ -12,6 +12,9 @@ import { type Box, testsOnly } from './restrictions.ts';
 /** A list that multiplies the ranges of a key beyond this number may cost more in seeks than it saves in keys. */
 export const RANGES_CHEAP = 1000; // DRAWN: 2
 export const RANGES_MAX = 200_000;
+/** Up to this number of ranges, one request for each costs less than a plan. */
+export const UNPLANNED_RANGES_MAX = 4; // DRAWN: 1
+const DECODED_ROWS_MAX = 64;
 /** The datums of integers are the flag 3 and the eight bytes of a handle. */
 const [INT_FLAG, AFTER_INTS] = ['\x03', '\x04'];
 
@@ -88,6 +91,8 @@ export class Access {
   readonly terms: readonly Term[];
   /** Whether the stores can answer from a scan of the key, without a lookup for each row. */
   readonly isScanned: boolean;
+  /** Whether the client takes a few rows from the keys of the index, which costs less than a plan. */
+  readonly isDecoded: boolean;
   readonly #prefixes: readonly Prefix[];
   readonly #mergeDepth: number = 0;
   #groups: readonly Group[] | undefined;
@@ -145,9 +150,13 @@ export class Access {
       (query.columns ?? layout.columns).every((column) => columns.includes(column)) &&
       query.ordering.every(({ column }) => columns.includes(column)) &&
       this.terms.every((term) => testsOnly(term, columns));
+    const isCovering = index !== undefined && !hasWrites && hasColumns();
+    const isFew =
+      query.limit <= DECODED_ROWS_MAX && rangeCount <= UNPLANNED_RANGES_MAX && this.order !== 'sort' && this.isExact;
+    this.isDecoded = isCovering && isFew && columns.every(isInKey);
     this.isScanned =
       (this.order === 'scan' || this.order === 'sort') &&
-      (index === undefined ? !this.arePoints : !hasWrites && hasColumns());
+      (index === undefined ? !this.arePoints : isCovering && !this.isDecoded);
   }
 
   /** Whether it can end before its ranges do. */
@@ -227,6 +236,9 @@ function spanOf(before: string, { start, end }: Interval, isNullable: boolean): 
     startsAtValue: true,
   };
 }
+
+/** A key has only the sort key of a string with a collation. */
+const isInKey = ({ type, isBytewise }: Column): boolean => type.evalType !== 'Bytes' || isBytewise || type.collate >= 0;
 
 const ANY_VALUE: Interval = { ...NOT_NULL, start: NULL_DATUM };
 const WHOLE_KEY: Prefix = { sets: [], equalities: 0, ranges: 1 };

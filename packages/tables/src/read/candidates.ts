@@ -86,9 +86,9 @@ function constantsOf({ sets }: Box): Column[] {
   return [...sets].filter(([, set]) => isConstant(set)).map(([column]) => column);
 }
 
-function rankOf({ arePoints, restricted, order, isScanned, index }: Access): number {
+function rankOf({ arePoints, restricted, order, isScanned, isDecoded, index }: Access): number {
   const keys = arePoints ? 1000 : 16 * restricted.length;
-  return keys + 4 * ORDER_RANKS[order] + (isScanned ? 2 : 0) + (index === undefined ? 1 : 0);
+  return keys + 4 * ORDER_RANKS[order] + (isScanned || isDecoded ? 2 : 0) + (index === undefined ? 1 : 0);
 }
 
 /** Whether it reads a few rows, or no row that it does not return. */

@@ -10,7 +10,7 @@ import { keyDatumsEnd } from '@tessera/datum';
 import type { Term } from '../definition/condition.ts';
 import type { Index } from '../definition/index-entry.ts';
 import type { Values } from '../definition/layout.ts';
-import type { Access } from './access.ts';
+import { type Access, UNPLANNED_RANGES_MAX } from './access.ts';
 import type { RowSource } from './row-source.ts';
 import { firstRows } from './store-scan.ts';
 
@@ -29,8 +29,12 @@ export interface FoundEntry {
 export function openEntries(source: RowSource, access: Access, isFiltered: boolean): Entries {
   if (access.order === 'merge') return new MergedScan(source, access);
   const { index, ranges, arePoints } = access;
-  const terms = isFiltered ? access.keyTerms : [];
-  const isPlanned = index !== undefined && !arePoints && !source.hasWrites && (ranges.length > 1 || terms.length > 0);
+  const terms = isFiltered && !access.isDecoded ? access.keyTerms : [];
+  const isPlanned =
+    index !== undefined &&
+    !arePoints &&
+    !source.hasWrites &&
+    (ranges.length > UNPLANNED_RANGES_MAX || terms.length > 0);
   return isPlanned ? new PlannedScan(source, access, terms) : new KeyScan(source, access, ranges);
 }
 
@@ -66,7 +70,7 @@ class KeyScan extends Entries {
   /** The ranges that remain, in the order of the scan. */
   readonly #ranges: StoreRange[];
   /** It grows while ranges turn out to be short, so that little is read in vain. */
-  #concurrency = 1;
+  #concurrency = UNPLANNED_RANGES_MAX;
 
   constructor(source: RowSource, access: Access, ranges: readonly StoreRange[]) {
     super();

@@ -3,10 +3,14 @@
  * client, and a large one by a plan, so that the stores filter it.
  */
 import { equalBytes } from '@tessera/base';
+import { readRows, type Value } from '@tessera/datum';
+import type { Column } from '../definition/column.ts';
 import { isSimple, matches } from '../definition/condition.ts';
+import type { Index } from '../definition/index-entry.ts';
 import type { Values } from '../definition/layout.ts';
+import { readOrderedInt } from '../definition/table-keys.ts';
 import type { Access } from './access.ts';
-import type { Entries } from './index-scan.ts';
+import type { Entries, FoundEntry } from './index-scan.ts';
 import type { RowReader } from './repeatable.ts';
 import type { RowSource } from './row-source.ts';
 import { fetchByPlan } from './store-scan.ts';
@@ -56,12 +60,13 @@ export class LookupReader implements RowReader {
     const rows: Values[] = [];
     if (keys.length === 0) return rows;
     const isPlanned = keys.length > UNPLANNED_ROWS_MAX || !terms.every(isSimple);
-    const planned = isPlanned ? await fetchByPlan(source, this.#access, keys) : undefined;
-    const stored = isPlanned ? undefined : await source.get(keys);
-    sizer?.record(stored ?? planned ?? []);
+    const decoded = isPlanned || !this.#access.isDecoded ? undefined : entries.map((entry) => this.#decode(entry));
+    const found = isPlanned ? await fetchByPlan(source, this.#access, keys) : decoded;
+    const stored = found === undefined ? await source.get(keys) : undefined;
+    sizer?.record(stored ?? found ?? []);
     for (let i = 0; i < keys.length && (this.#left > 0 || this.#last !== undefined); i++) {
       const value = stored?.[i];
-      const row = planned === undefined ? value && layout.readRow(keys[i] as Uint8Array, value) : planned[i];
+      const row = found === undefined ? value && layout.readRow(keys[i] as Uint8Array, value) : found[i];
       if (row === undefined || (!isPlanned && !matches(terms, row))) continue;
       // The transaction may have moved the row to another position in the index.
       if (source.hasWrites && index !== undefined) {
@@ -77,6 +82,24 @@ export class LookupReader implements RowReader {
       if (--this.#left === 0 && tied.length > 0) this.#last = row;
     }
     return rows;
+  }
+
+  /** Returns the columns of an entry and of its primary key. */
+  #decode({ key, rowKey }: FoundEntry): Values {
+    const { primary, rowPrefix, hasIntHandles } = this.#source.layout;
+    const index = this.#access.index as Index;
+    const row: (Value | null)[] = [];
+    const add = (columns: readonly Column[], datums: Uint8Array): void => {
+      const [values = []] = readRows(
+        datums,
+        columns.map(({ type }) => type),
+      );
+      for (const [i, { place }] of columns.entries()) row[place] = values[i] ?? null;
+    };
+    add(index.columns, key.subarray(index.prefix.length));
+    if (hasIntHandles) row[(primary[0] as Column).place] = readOrderedInt(rowKey, rowPrefix.length);
+    else add(primary, rowKey.subarray(rowPrefix.length));
+    return row;
   }
 
   close(): undefined {}

@@ -253,7 +253,9 @@ class Single implements Contender, Part {
       rows: [],
     };
     const { reader, rows } = this.trial;
-    while (!reader.isDone && reader.lookups < most) rows.push(...(await reader.next(most - reader.lookups)));
+    // The first round takes one batch, because a rival with few keys makes further ones needless.
+    do rows.push(...(await reader.next(most - reader.lookups)));
+    while (!reader.isDone && reader.lookups < most && most > FIRST_KEYS);
     this.#keys = reader.lookups;
     if (reader.isDone) this.cost = 0;
   }
