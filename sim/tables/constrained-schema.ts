@@ -20,6 +20,7 @@ export type Condition =
   | { readonly kind: 'and' | 'or'; readonly parts: readonly Condition[] }
   | { readonly kind: 'not'; readonly part: Condition }
   | { readonly kind: 'null'; readonly column: string }
+  | { readonly kind: 'equals'; readonly column: string; readonly value: unknown }
   | { readonly kind: 'in'; readonly column: string; readonly values: readonly unknown[] }
   | { readonly kind: 'like'; readonly column: string; readonly pattern: string }
   | { readonly kind: 'value'; readonly column: string; readonly operator: Order; readonly value: unknown }
@@ -209,13 +210,14 @@ export class ConstrainedSchema {
 }
 
 function drawCondition(prng: Prng, columns: ReadonlyMap<string, DrawnColumn>, depth: number): Condition {
-  const dice = prng.int(depth > 0 ? 0 : 3, 11);
+  const dice = prng.int(depth > 0 ? 0 : 3, 12);
   const part = (): Condition => drawCondition(prng, columns, depth - 1);
   if (dice < 2) return { kind: prng.pick(['and', 'or']), parts: [part(), part()] };
   if (dice < 3) return { kind: 'not', part: part() };
   const [column, operator] = [prng.pick(['x', 'y', COUNTER]), prng.pick(ORDERS)];
   const { kind, values } = columns.get(column) as DrawnColumn;
   if (dice < 4) return { kind: 'null', column };
+  if (dice === 11) return { kind: 'equals', column, value: prng.pick(values) };
   if (dice < 5) return { kind: 'in', column, values: Array.from({ length: prng.int(0, 5) }, () => prng.pick(values)) };
   if (dice < 7) return { kind: 'columns', column: 'x', operator, other: 'y' };
   if (dice < 9 && kind.type === 'text')
@@ -232,6 +234,8 @@ function filterOf(condition: Condition): Check {
       return op.not(filterOf(condition.part) as never);
     case 'null':
       return { [condition.column]: op.isNull() };
+    case 'equals':
+      return { [condition.column]: condition.value as never };
     case 'in':
       return { [condition.column]: op.in(condition.values as never[]) };
     case 'like':

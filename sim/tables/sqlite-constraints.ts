@@ -70,6 +70,8 @@ export class SqliteConstraints {
     switch (condition.kind) {
       case 'null':
         return `(${column} IS NULL)`;
+      case 'equals':
+        return `(${column} = ${constant(condition.value)})`;
       case 'in':
         return `(${column} IN (${condition.values.map(constant)}))`;
       case 'like':

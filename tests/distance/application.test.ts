@@ -281,6 +281,28 @@ section(
 const TTL = { column: 'seen' } as const;
 const migrationsOf = (ids: number[]) => ids.map((id) => ({ name: `${id}`, up: async () => {} }));
 
+/** N rooms, each with one booking. */
+async function withBookings({ db, ids }: Fixture) {
+  const rooms = await db.table({ name: 'rooms', columns: { id: 'int' }, primaryKey: 'id' });
+  const definition = { columns: { id: 'int', room: 'int', from: 'int', to: 'int' }, primaryKey: 'id' } as const;
+  const references = { room: { columns: ['room'], table: 'rooms', onDelete: 'cascade' } } as const;
+  const children = await db.table({ ...definition, name: 'children', references });
+  const exclusions = { free: { equal: ['room'], range: ['from', 'to'] } } as const;
+  const bookings = await db.table({ ...definition, name: 'bookings', exclusions });
+  await rooms.insert([0, ...ids].map((id) => ({ id })));
+  for (const table of [children, bookings]) await table.insert(ids.map((id) => ({ id, room: id, from: 0, to: 1 })));
+  await rooms.delete(0);
+  return { rooms, children, bookings, next: (room: number) => ({ id: -room, room, from: 1, to: 2 }) };
+}
+
+section('Constraints', withBookings, {
+  '`table.insert` of N rows with a reference': ({ children, ids, next }) => children.insert(ids.map(next)),
+  '`table.insert` of N rows with an exclusion': ({ bookings, ids, next }) => bookings.insert(ids.map(next)),
+  '`query.delete` of N rows with a cascade': ({ rooms }) => rooms.filter({ id: op.gt(0) }).delete(),
+  'Transaction with N concurrent inserts with a reference': (f) =>
+    together(f, (tx, id) => f.children.within(tx).insert(f.next(id))),
+});
+
 section('Schemas', withUsers, {
   '`db.table` that exists': ({ db }) => db.table(USERS),
   '`db.table` that is new': ({ db }) => db.table({ ...USERS, name: 'new' }),

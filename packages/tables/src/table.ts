@@ -53,7 +53,7 @@ import {
 import { Query } from './query/query.ts';
 import { RowChanges } from './query/query-order.ts';
 import { changedRows, changeOf } from './query/query-write.ts';
-import { validateConstraints } from './schema/constraint-build.ts';
+import { validateConstraints } from './schema/constraint-audit.ts';
 import { dropTable } from './schema/destroy-table.ts';
 import { beginBuild, buildIndexes, type IndexBuild } from './schema/index-build.ts';
 import { dropIndex, warnOfRepeatedDrop } from './schema/index-drop.ts';

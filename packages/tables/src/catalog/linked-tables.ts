@@ -48,6 +48,11 @@ async function readLinks<T>(
   throw schemaChanged(live.name);
 }
 
+/** The result of {@link parentsOf} if that needs no request. */
+export function knownParentsOf(layout: Layout): ParentPrefixes | undefined {
+  return PARENTS.get(layout);
+}
+
 export async function parentsOf(live: LiveTable, layout: Layout, options: CallOptions): Promise<ParentPrefixes> {
   const known = PARENTS.get(layout);
   if (known !== undefined) return known;

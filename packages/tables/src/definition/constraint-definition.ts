@@ -9,7 +9,14 @@ import { constraintsOf } from './constraints.ts';
 import type { AnyDefinition, TableExclusion, TableReference } from './definition.ts';
 import { Layout } from './layout.ts';
 import { currentRule, keyColumnsOf } from './stored-constraint.ts';
-import type { ConstraintRule, IndexShape, StoredConstraint, StoredIndex, StoredTable } from './stored-table.ts';
+import type {
+  ConstraintRule,
+  IndexShape,
+  StoredCondition,
+  StoredConstraint,
+  StoredIndex,
+  StoredTable,
+} from './stored-table.ts';
 
 const areNames = (value: unknown): value is string[] =>
   Array.isArray(value) && value.every((name) => NAME(name) === undefined) && new Set(value).size === value.length;
@@ -56,12 +63,22 @@ function ruleOf(layout: Layout, kind: ConstraintRule['kind'], declared: unknown)
   checkArgument(kind, 'range', range, RANGE);
   if (range.some((name) => equal.includes(name)))
     throw new InvalidArgumentError('a column cannot be both in equal and in the range');
-  return {
-    kind,
-    equal: [...equal],
-    range: [...range],
-    ...(where !== undefined && { where: storedConditionOf(where, layout) }),
-  };
+  const exclusion = { kind, equal: [...equal], range: [...range] } as const;
+  if (where === undefined) return exclusion;
+  const condition = storedConditionOf(where, layout);
+  const keyed = [...equal, ...range].map((name) => layout.column(name));
+  const fixed = [...new Set(fixedBy(condition))].filter(
+    (name) => !keyed.includes(layout.column(name)) && !layout.column(name).isJson,
+  );
+  return { ...exclusion, where: condition, ...(fixed.length > 0 && { fixed }) };
+}
+
+/** The columns that have the same value in all rows which satisfy the condition. */
+function fixedBy(condition: StoredCondition): string[] {
+  if ('and' in condition) return condition.and.flatMap(fixedBy);
+  return 'values' in condition && (condition.operator === '=' || condition.operator === 'is null')
+    ? [condition.column]
+    : [];
 }
 
 /** The constraints of a definition, whose columns are those of `table`. Throws InvalidArgumentError. */

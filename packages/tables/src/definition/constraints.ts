@@ -36,6 +36,8 @@ export interface ReferenceConstraint extends KeyedConstraint {
 
 export interface ExclusionConstraint extends KeyedConstraint {
   readonly equal: readonly Column[];
+  /** The columns of the key before `start`. */
+  readonly group: readonly Column[];
   readonly start: Column;
   readonly end: Column;
   readonly where: RowTest | undefined;
@@ -79,7 +81,8 @@ class Constraints {
             throw new InvalidArgumentError(`a range needs two columns of one type, not ${given}`);
           }
           const where = rule.where && compileCondition(rule.where, layout);
-          this.exclusions.push({ name, rule, index, equal: columns(rule.equal), start, end, where });
+          const group = columns([...rule.equal, ...(rule.fixed ?? [])]);
+          this.exclusions.push({ name, rule, index, equal: columns(rule.equal), group, start, end, where });
           break;
         }
         default:

@@ -10,14 +10,18 @@ import { type ConstraintRule, findNamed, hiddenColumn, type StoredTable } from '
 
 /** The columns by which writers look up rows for a rule. */
 export function keyColumnsOf(rule: ConstraintRule): readonly string[] {
-  return rule.kind === 'check' ? [] : rule.kind === 'reference' ? rule.columns : [...rule.equal, rule.range[0]];
+  return rule.kind === 'check'
+    ? []
+    : rule.kind === 'reference'
+      ? rule.columns
+      : [...rule.equal, ...(rule.fixed ?? []), rule.range[0]];
 }
 
 /** Returns a copy of the rule in which `rename` has replaced each column name. */
 export function withColumnNames(rule: ConstraintRule, rename: (name: string) => string): ConstraintRule {
   const replace = (field: string, value: unknown): unknown => {
     if (field === 'column' || field === 'other') return rename(value as string);
-    return field === 'columns' || field === 'equal' || field === 'range' ? (value as string[]).map(rename) : value;
+    return ['columns', 'equal', 'fixed', 'range'].includes(field) ? (value as string[]).map(rename) : value;
   };
   return JSON.parse(JSON.stringify(rule, replace));
 }

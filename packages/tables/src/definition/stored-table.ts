@@ -80,6 +80,8 @@ export type ConstraintRule =
       readonly equal: readonly string[];
       readonly range: readonly [start: string, end: string];
       readonly where?: StoredCondition;
+      /** The columns in which `where` allows only one value. They follow `equal` in the index, which so keeps exempt rows apart. */
+      readonly fixed?: readonly string[];
     };
 
 export interface StoredConstraint {

@@ -31,13 +31,8 @@ import type { StoredConstraint } from '../definition/stored-table.ts';
 import { findNamed, type StoredIndex, type StoredRewrite, type StoredTable } from '../definition/stored-table.ts';
 import { ConstraintError, DuplicateRowError, MigrationError } from '../definition/table-errors.ts';
 import { metadataKey } from '../definition/table-keys.ts';
-import {
-  awaitLeasesOf,
-  installConstraints,
-  planConstraints,
-  removeConstraints,
-  validateConstraints,
-} from '../schema/constraint-build.ts';
+import { awaitLeasesOf, validateConstraints } from '../schema/constraint-audit.ts';
+import { installConstraints, planConstraints, removeConstraints } from '../schema/constraint-build.ts';
 import { destroyTable, unlink } from '../schema/destroy-table.ts';
 import { buildIndexes } from '../schema/index-build.ts';
 import { finishDrops, markedDropped } from '../schema/index-drop.ts';

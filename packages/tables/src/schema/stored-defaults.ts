@@ -9,7 +9,7 @@ import { Layout, type Omitted, type PlainRow } from '../definition/layout.ts';
 import { findNamed, type StoredTable } from '../definition/stored-table.ts';
 import { constrained, tableOf } from '../definition/table-definition.ts';
 import type { TableInfo } from '../definition/table-info.ts';
-import { validateConstraints } from './constraint-build.ts';
+import { validateConstraints } from './constraint-audit.ts';
 import { finalColumn } from './rewrite-states.ts';
 
 /** A column that has a stored default keeps it. Functions and nulls are not stored. */

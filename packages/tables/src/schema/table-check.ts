@@ -11,7 +11,7 @@ import type { TableContext } from '../catalog/table-context.ts';
 import { Layout, type Values } from '../definition/layout.ts';
 import type { ConstraintError } from '../definition/table-errors.ts';
 import { rangeOfPrefix } from '../definition/table-keys.ts';
-import { auditConstraints } from './constraint-build.ts';
+import { auditConstraints } from './constraint-audit.ts';
 import { auditEntries, auditRows, batchesOf, correct, type IndexMismatch, type Reader } from './index-audit.ts';
 
 /** The number of problems of each kind that a result lists. All of them are counted and repaired. */

@@ -5,7 +5,7 @@
 
 import { compareBytes, latin1, runConcurrently, successor } from '@tessera/base';
 import type { CallOptions, KvPair, Snapshot, StoreRange, Transaction } from '@tessera/client-core';
-import { childrenOf, parentsOf } from '../catalog/linked-tables.ts';
+import { childrenOf, knownParentsOf, parentsOf } from '../catalog/linked-tables.ts';
 import { type LiveTable, schemaChanged } from '../catalog/live-table.ts';
 import {
   constraintsOf,
@@ -19,9 +19,17 @@ import {
 import type { Layout, Values } from '../definition/layout.ts';
 import { TableChangedError } from '../definition/table-errors.ts';
 import { rangeOfPrefix } from '../definition/table-keys.ts';
-import { checkParents, findOverlap, handleIn, LOOKUPS_MAX, OverlapLookups, pendingIn } from './constraint-reads.ts';
+import {
+  findOrphan,
+  findOverlap,
+  handleIn,
+  LOOKUPS_MAX,
+  type NewReference,
+  OverlapLookups,
+  pendingIn,
+} from './constraint-reads.ts';
 import type { PendingState } from './pending-state.ts';
-import { evictionOf, type RowChange, SKIP, type WriteResult } from './row-change.ts';
+import { evictionOf, type RowChange, type RowOutcome, SKIP, type WriteResult } from './row-change.ts';
 
 /** The number of children that are scanned, and then changed, together. */
 const CHILD_BATCH_ROWS = 256; // DRAWN: 1, 3
@@ -201,12 +209,12 @@ export class ConstraintEnforcer {
     written: readonly Written[],
   ): Promise<void> {
     const { txn, state, nowMs } = this.#write;
-    const { index, equal, start, end } = exclusion;
+    const { index, group, start, end } = exclusion;
     const isUnchanged = ({ before, after }: Written): boolean =>
-      before !== undefined && occupiesRange(exclusion, before) && haveSameValues([...equal, start, end], before, after);
+      before !== undefined && occupiesRange(exclusion, before) && haveSameValues([...group, start, end], before, after);
     let rows = written
       .filter((one) => occupiesRange(exclusion, one.after) && !isUnchanged(one))
-      .map(({ after }) => ({ after, key: layout.keyPrefix(index, layout.valuesAt([...equal, start], after)) }))
+      .map(({ after }) => ({ after, key: layout.keyPrefix(index, layout.valuesAt([...group, start], after)) }))
       .sort((a, b) => compareBytes(a.key, b.key))
       .map(({ after }) => after);
     if (rows.length === 0) return;
@@ -246,11 +254,29 @@ export async function checkNewReferences(
   layout: Layout,
   written: readonly Written[],
 ): Promise<void> {
-  const added = written.flatMap(({ before, after: row }) =>
+  const added = newReferences(layout, written);
+  if (added.length === 0) return;
+  const orphan = await findOrphan(txn, layout, await parentsOf(table, layout, options), added, state?.staged, options);
+  if (orphan !== undefined) throw constraintsOf(layout).orphan(orphan.reference, orphan.row);
+}
+
+/** Looks up the parents that {@link checkNewReferences} will need, for a call that is waiting for its turn. */
+export async function readParentsAhead(
+  txn: Transaction,
+  layout: Layout,
+  outcomes: readonly RowOutcome[],
+  options: CallOptions,
+): Promise<void> {
+  const prefixes = knownParentsOf(layout);
+  const written = outcomes.flatMap(({ before, after }) => (after === undefined ? [] : [{ before, after }]));
+  if (prefixes !== undefined)
+    await findOrphan(txn, layout, prefixes, newReferences(layout, written), undefined, options);
+}
+
+function newReferences(layout: Layout, written: readonly Written[]): NewReference[] {
+  return written.flatMap(({ before, after: row }) =>
     constraintsOf(layout).references.flatMap((reference) =>
       before !== undefined && haveSameValues(reference.columns, before, row) ? [] : [{ reference, row }],
     ),
   );
-  if (added.length > 0)
-    await checkParents(txn, layout, await parentsOf(table, layout, options), added, state?.staged, options);
 }

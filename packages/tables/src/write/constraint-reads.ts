@@ -12,7 +12,6 @@ import { equalBytes, fromLatin1, latin1, prefixEnd, startsWith } from '@tessera/
 import type { CallOptions, KvPair, ReadView, RepeatableQuery, Snapshot, Transaction } from '@tessera/client-core';
 import type { ParentPrefixes } from '../catalog/linked-tables.ts';
 import {
-  constraintsOf,
   type ExclusionConstraint,
   type KeyedConstraint,
   occupiesRange,
@@ -85,15 +84,15 @@ export interface NewReference {
   readonly row: Values;
 }
 
-/** Rejects with ConstraintError unless all parents exist. */
-export async function checkParents(
+/** Returns the first reference whose parent does not exist. */
+export async function findOrphan(
   txn: Transaction,
   layout: Layout,
   prefixes: ParentPrefixes,
   added: readonly NewReference[],
   staged: Staged | undefined,
   options: CallOptions,
-): Promise<void> {
+): Promise<NewReference | undefined> {
   const lookups = PARENT_LOOKUPS.getOrInsertComputed(txn, () => new ParentLookups());
   const view: Overlay = { ...txn.validatedView(lookups), staged };
   const keys = added.map(({ reference, row }) =>
@@ -104,13 +103,12 @@ export async function checkParents(
   for (const key of keys) if (key && !pendingIn(view, key) && !lookups.found.has(latin1(key))) unknown.add(latin1(key));
   const found = await existIn(view.snapshot, Array.from(unknown, fromLatin1), { ...view.options, ...options });
   for (const [i, name] of [...unknown].entries()) lookups.found.set(name, found[i] as boolean);
-  for (const [i, { reference, row }] of added.entries()) {
+  return added.find((_, i) => {
     const key = keys[i];
-    if (key === undefined) continue;
+    if (key === undefined) return false;
     const pending = pendingIn(view, key);
-    const exists = pending === undefined ? lookups.found.get(latin1(key)) : pending.value !== undefined;
-    if (exists !== true) throw constraintsOf(layout).orphan(reference, row);
-  }
+    return pending === undefined ? lookups.found.get(latin1(key)) !== true : pending.value === undefined;
+  });
 }
 
 /** The handle of the row that a key of the constraint's index, or of the table's rows, stands for. */
@@ -129,9 +127,9 @@ export async function findOverlap(
   exclusion: ExclusionConstraint,
   row: Values,
 ): Promise<Values | undefined> {
-  const { index, equal, start: from, end: to } = exclusion;
+  const { index, group: columns, start: from, end: to } = exclusion;
   const { snapshot, writes, options } = view;
-  const [group, until = null, handle] = [layout.valuesAt(equal, row), row[to.place], layout.handleOf(row)];
+  const [group, until = null, handle] = [layout.valuesAt(columns, row), row[to.place], layout.handleOf(row)];
   const start = layout.keyPrefix(index, group);
   const range = { start, end: until === null ? prefixEnd(start) : layout.keyPrefix(index, [...group, until]) };
   /** Returns the first row that occupies a range, and still starts where its entry says. */
@@ -148,7 +146,7 @@ export async function findOverlap(
       const { value } = pendingIn(view, key) ?? (index === undefined ? pair : { value: stored[next++] });
       const other = value && layout.readRow(key, value);
       if (other === undefined || !occupiesRange(exclusion, other)) continue;
-      if (startsWith(pair.key, layout.keyPrefix(index, layout.valuesAt([...equal, from], other)))) return other;
+      if (startsWith(pair.key, layout.keyPrefix(index, layout.valuesAt([...columns, from], other)))) return other;
     }
     return undefined;
   };

@@ -9,7 +9,7 @@ import type { Column } from '../definition/column.ts';
 import type { Index, IndexEntry } from '../definition/index-entry.ts';
 import type { Layout, Values } from '../definition/layout.ts';
 import { DuplicateRowError } from '../definition/table-errors.ts';
-import { ConstraintEnforcer } from './constraint-enforcer.ts';
+import { ConstraintEnforcer, readParentsAhead } from './constraint-enforcer.ts';
 import { afterPendingQueries } from './pending-queries.ts';
 import { PendingState } from './pending-state.ts';
 import { evictionOf, type RowChange, type RowOutcome, SKIP, type WriteResult } from './row-change.ts';
@@ -102,8 +102,11 @@ export async function readRowsAhead(
   const keys = changes.map(({ handle }) => layout.rowKey(handle));
   const entries: EntryChange[] = [];
   await loadRows(state, changes, keys);
-  stageRows(state, layout, changes, keys, entries, nowMs);
-  await loadUnique(state, entries);
+  const outcomes = stageRows(state, layout, changes, keys, entries, nowMs);
+  await Promise.all([
+    loadUnique(state, entries),
+    layout.isConstrained && readParentsAhead(txn, layout, outcomes, options),
+  ]);
   if (layout.ttl !== undefined) await expiredOwners(state, layout, entries, nowMs);
 }
 
