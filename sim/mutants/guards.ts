@@ -692,6 +692,35 @@ export const GUARDS: readonly Guard[] = [
     scenario: 'tables',
     edits: [['return «this.covers(layout, snapshot)» || layout.publicIndexes', 'true']],
   },
+  {
+    name: 'constraint-reads-unvalidated',
+    what: 'under snapshot isolation, the commit does not validate the lookups of constraints',
+    scenario: 'constraints',
+    edits: [['const reads = («this.#validated ??= new ReadSet()»);', 'this.#validated ?? new ReadSet()']],
+  },
+  {
+    name: 'parent-deleted-unnoticed',
+    what: 'a child commits although its parent was deleted after the lookup',
+    scenario: 'constraints',
+    edits: [['every((exists, i) => «exists === again[i]»)', 'true']],
+  },
+  {
+    name: 'overlap-unnoticed',
+    what: 'a row commits although an overlapping one was written after the search',
+    scenario: 'constraints',
+    edits: [['return «(other === undefined) === isFree»;', 'true']],
+  },
+  {
+    name: 'constraint-ready-early',
+    what: 'the rows are verified before all writers enforce a new constraint',
+    scenario: 'constraints',
+    edits: [
+      [
+        'await «awaitLeasesOf(client, context, [table.name, ...parentNames({ ...table, constraints: pending })])»;',
+        'undefined',
+      ],
+    ],
+  },
   // Migrations
   {
     name: 'migration-unfenced',

@@ -165,14 +165,17 @@ tableTest('constraints: a cascade follows a long chain, and fails as a whole if 
   assert.deepEqual(await nodes.check().then(({ rows, entries }) => [rows, entries]), [0, 0]);
 });
 
-tableTest('constraints: the index of an exclusion keeps the rows apart that a value in `where` exempts', async (client) => {
-  const where = { note: op.isNull(), id: op.gt(0) };
-  const bookings = await client.table({ ...PLAIN_BOOKINGS, exclusions: { free: { ...NO_OVERLAP, where } } });
-  assert.deepEqual((await bookings.describe()).indexes[0]?.columns, ['room', 'note', 'from']);
-  await bookings.insert([1, 2].map((id) => ({ id, room: 1, from: 0, to: 5, note: 'cancelled' })));
-  await bookings.patch(1, { note: null });
-  await assert.rejects(bookings.patch(2, { note: null }), /overlaps the row with id 1/);
-});
+tableTest(
+  'constraints: the index of an exclusion keeps the rows apart that a value in `where` exempts',
+  async (client) => {
+    const where = { note: op.isNull(), id: op.gt(0) };
+    const bookings = await client.table({ ...PLAIN_BOOKINGS, exclusions: { free: { ...NO_OVERLAP, where } } });
+    assert.deepEqual((await bookings.describe()).indexes[0]?.columns, ['room', 'note', 'from']);
+    await bookings.insert([1, 2].map((id) => ({ id, room: 1, from: 0, to: 5, note: 'cancelled' })));
+    await bookings.patch(1, { note: null });
+    await assert.rejects(bookings.patch(2, { note: null }), /overlaps the row with id 1/);
+  },
+);
 
 tableTest('constraints: set null keeps the required columns of a composite key, and obeys checks', async (client) => {
   const users = await client.table({ name: 'users', columns: { org: 'text', id: 'int' }, primaryKey: ['org', 'id'] });
