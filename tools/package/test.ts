@@ -75,6 +75,11 @@ export async function rescue(db: Client, copy: Client, place: string): Promise<b
 }
 ${MAIN_JOB}`,
   'table-types.mts': readText('tools/package/table-types.ts').replace('@tessera/kv', 'tessera-kv/kv'),
+  'traced.mjs': `import { open } from 'tessera-kv/kv';
+const api = await import('@opentelemetry/api').catch(() => undefined);
+const startSpan = (name) => (console.log(name), api.trace.wrapSpanContext(api.INVALID_SPAN_CONTEXT));
+api?.trace.setGlobalTracerProvider({ getTracer: () => ({ startSpan }) });
+await open(':memory:', { tracing: true }).then((db) => db.get('key'), (error) => console.log(error.message));`,
   'loaded.mjs': `import { registerHooks } from 'node:module';
 let bytes = 0;
 let isImporting = true;
@@ -209,6 +214,12 @@ try {
     const loaded = `${bytes} of at most ${LOADED_BYTES_MAX} bytes are loaded`;
     if (!(bytes > 0 && bytes <= LOADED_BYTES_MAX)) throw new Error(loaded);
     console.log(loaded);
+  });
+  step("tracing uses the application's OpenTelemetry, and says so if it is missing", () => {
+    const missing = run(packed, process.execPath, 'traced.mjs');
+    install(packed, '@opentelemetry/api@1');
+    const printed = missing + run(packed, process.execPath, 'traced.mjs');
+    if (!printed.endsWith('run npm install @opentelemetry/api\nget default\n')) throw new Error(printed);
   });
   for (const version of NODES) {
     step(`ESM and CommonJS on Node ${version}`, () => {

@@ -35,7 +35,7 @@ interface Running {
 }
 
 export class OpenTelemetryTracer implements Tracer {
-  readonly #api = loadApi();
+  readonly #api = loadApi('@opentelemetry/api');
   readonly #tracer = this.#api.trace.getTracer('tessera-kv');
   readonly #namespace: string;
   readonly #server: Api.Attributes;
@@ -145,12 +145,12 @@ export class OpenTelemetryTracer implements Tracer {
   }
 }
 
-/** It is loaded with `require`, so that no bundler looks for the optional package. */
-function loadApi(): typeof Api {
+/** The name is a parameter, so that no bundler includes the package. Our own build has only a stub of it, for prom-client. */
+function loadApi(name: string): typeof Api {
   try {
-    return createRequire(import.meta.url)('@opentelemetry/api');
+    return createRequire(import.meta.url)(name);
   } catch (cause) {
-    const advice = 'run npm install @opentelemetry/api';
+    const advice = `run npm install ${name}`;
     throw new InvalidArgumentError(`open: the option tracing needs a package that cannot be loaded; ${advice}`, {
       cause,
     });
