@@ -277,7 +277,7 @@ export class Committer implements WaitObserver {
       if (output === MOVED) continue;
       probe('a serializable transaction refreshed its reads');
       const ts = await this.#context.timestamp(this.#operation);
-      await validator.validate(ts, { startTs, primary, holdsLocks: forUpdateTs > 0n, observer: this });
+      await validator.validate(ts, { startTs, primary, holdsLocks: forUpdateTs > 0n, observer: this }, true);
     }
     this.#onePc = false;
     this.#readCheck = undefined;

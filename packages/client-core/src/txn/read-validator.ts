@@ -142,11 +142,20 @@ export class ReadValidator {
     return Array.from(written, spanOf);
   }
 
-  /** Rejects with ReadConflictError unless every read has the same result at `ts`. */
-  async validate(ts: bigint, commit: Validating): Promise<void> {
+  /** Whether all reads belong to one query, which must then be repeated whichever of its keys has changed. */
+  get #isOneQuery(): boolean {
+    const { keys, ranges } = this.#validation.reads;
+    const query = ranges[0]?.query;
+    const isOwn = (other: RepeatableQuery | undefined): boolean => other === query;
+    return query !== undefined && ranges.every((range) => isOwn(range.query)) && keys.values().every(isOwn);
+  }
+
+  /** Rejects with ReadConflictError unless every read has the same result at `ts`. `hasChanges` if a store has found one. */
+  async validate(ts: bigint, commit: Validating, hasChanges = false): Promise<void> {
     this.#commit = commit;
     const [keys, ranges] = [this.#keys, this.#validation.reads.ranges.map(boundsOf)];
-    const changed = await this.#findChanges(keys, ranges, ts, commit.startTs);
+    const isKnown = hasChanges && this.#isOneQuery;
+    const changed = isKnown ? ranges : await this.#findChanges(keys, ranges, ts, commit.startTs);
     if (changed.length > 0) {
       // The workers share the generator, which ends for all of them when one throws.
       const checks = this.#comparisons(unionOf(changed), keys, ts);
