@@ -27,7 +27,7 @@ const LONG = [
   'storage/**/{deleted-key-run,driver-history,end-of-transaction,following-rows,history,latches}',
   'storage/**/{lsm-rows,mvcc-gc,mvcc-rows,raw-modes,space-bound}',
   'switchover/**/pd-switchover',
-  'tables/**/{application,migrate,migrate-faults}',
+  'tables/**/{planner,application,migrate,migrate-faults}',
 ].map((pattern) => `packages/${pattern}.test.ts`);
 
 /** These files change or measure global state, or take minutes, so each has its own process. */
