@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- queries [everyday] [drawn]`: queries on 60,000 skewed rows of an embedded database, beside Node's SQLite with
- * the same indexes and prepared statements. `everyday` has fixed queries. `drawn` draws 60 more and their indexes from
+ * the same indexes and prepared statements. `everyday` has fixed queries. `drawn` draws 40 more and their indexes from
  * `BENCH_SEED` (1). The last line of each has the geometric mean and the range of Tessera's CPU time divided by SQLite's.
  */
 import assert from 'node:assert/strict';
@@ -93,7 +93,7 @@ const EVERYDAY: readonly Case[] = [
 export async function run(wanted: readonly string[]): Promise<Row[]> {
   const prng = new Prng(Number(process.env['BENCH_SEED'] ?? 1));
   const rows = drawRows(prng, ROWS);
-  const drawn = Array.from({ length: scaled(60) }, () => drawQuery(prng, rows));
+  const drawn = Array.from({ length: scaled(40) }, () => drawQuery(prng, rows));
   const sets = {
     everyday: { indexes: INDEXES, cases: EVERYDAY },
     drawn: { indexes: drawIndexes(prng), cases: drawn.map(({ sql, on }): Case => [sql, (things) => on(things).all()]) },
@@ -118,7 +118,7 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
 }
 
 async function compare(name: string, things: Things, sqlite: DatabaseSync, cases: readonly Case[]): Promise<void> {
-  for (let round = 0; round < 10; round++) {
+  for (const endMs = performance.now() + WARM_UP_MS; performance.now() < endMs;) {
     for (const [, query] of cases) await cpuUsOf(() => query(things), WARM_UP_MS / 10 / cases.length);
   }
   console.log(`${'Tessera µs'.padStart(10)} ${'SQLite µs'.padStart(10)} ${'ratio'.padStart(7)}  ${name}`);

@@ -117,9 +117,7 @@ for (const seed of SEEDS) {
           best = Math.min(best, meter.keys + accesses.reduce((sum, { rangeCount }) => sum + rangeCount, 0));
         }
         // Without an order, a plan that finds its rows early is merely lucky.
-        const isLuck = drawn.limit !== undefined && drawn.order.length === 0;
-        if (process.env['PLANNER_LOG'])
-          console.log((keysRead / best).toFixed(1), keysRead, best, isLuck, drawn.sql.slice(0, 200));
+        const isLuck = drawn.limit !== undefined && drawn.order.length === 0 && plans.length > 1;
         assert.ok(
           isLuck || keysRead <= FACTOR * best + ALLOWANCE,
           `${keysRead} for ${best} keys: ${about}: ${JSON.stringify(chosen)}`,
@@ -235,6 +233,9 @@ tableTest('planner: counts, extrema and related rows read only the keys that the
     found.map(({ team }) => dues(team).slice(0, 3)),
   );
   assert.ok(keys <= 5 + 5 * 6, `${keys} keys`);
+  await using txn = await client.begin();
+  await things.within(txn).patch(7, { score: 1 });
+  assert.ok(((await things.within(txn).limit(3).explain({ analyze: true })).keysRead ?? 0) <= 6);
   const wide = await things.filter({ state: 'closed' }).explain();
   assert.deepEqual(
     [wide.access, wide.estimates.map(({ index, keys }) => [index, keys])],

@@ -248,15 +248,15 @@ class Single implements Contender, Part {
 
   async #try(most: number): Promise<void> {
     const { access } = this;
-    this.trial ??= {
-      reader: new LookupReader(this.#source, access, openEntries(this.#source, access, false)),
-      rows: [],
-    };
-    const { reader, rows } = this.trial;
-    // The first round takes one batch, because a rival with few keys makes further ones needless.
+    const entries = (this.entries ??= openEntries(this.#source, access, false));
+    const { reader, rows } = (this.trial ??= { reader: new LookupReader(this.#source, access, entries), rows: [] });
+    // The first round looks up only one batch, because a rival with few keys makes further ones needless.
+    const isFirst = most <= FIRST_KEYS;
+    if (isFirst && access.order !== 'merge') await entries.fill(most);
     do rows.push(...(await reader.next(most - reader.lookups)));
-    while (!reader.isDone && reader.lookups < most && most > FIRST_KEYS);
+    while (!reader.isDone && reader.lookups < most && !isFirst);
     this.#keys = reader.lookups;
     if (reader.isDone) this.cost = 0;
+    else if (entries.isExhausted) this.cost = entries.found.length * this.costOfKey;
   }
 }

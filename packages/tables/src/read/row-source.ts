@@ -6,7 +6,7 @@
  * result are neither skipped nor returned twice.
  */
 
-import { compareBytes, concatBytes, equalBytes } from '@tessera/base';
+import { compareBytes, concatBytes, equalBytes, successor } from '@tessera/base';
 import type {
   CallOptions,
   KvPair,
@@ -41,6 +41,8 @@ export interface SourcePlan {
   readonly arePoints: boolean;
   /** The size of the responses, which arrive in key order. With `none`, the regions respond concurrently, in any order. */
   readonly paging: keyof typeof PAGES | 'none';
+  /** The number of rows after which the caller may stop. */
+  readonly limit?: number;
 }
 
 export class RowSource {
@@ -184,7 +186,7 @@ export class RowSource {
     else yield* walkPlan(snapshot, this.#context, plan, PAGES[rest.paging], options);
   }
 
-  async *#runLocally({ data, ranges, reverse, arePoints }: SourcePlan): AsyncGenerator<Uint8Array> {
+  async *#runLocally({ data, ranges, reverse, arePoints, limit = PAGE_ROWS }: SourcePlan): AsyncGenerator<Uint8Array> {
     const { runPlan } = await import('./local-plan.ts');
     if (arePoints) {
       const values = await this.get(ranges.map(({ start }) => start));
@@ -195,23 +197,33 @@ export class RowSource {
       return;
     }
     let rows: KvPair[] = [];
+    let size = Math.min(limit, this.batchSize(PAGE_ROWS));
     for (const range of reverse ? ranges.toReversed() : ranges) {
-      for await (const row of this.#scan(range, reverse)) {
-        if (rows.push(row) < this.batchSize(PAGE_ROWS)) continue;
+      for await (const row of this.#scan(range, reverse, size)) {
+        if (rows.push(row) < size) continue;
         yield runPlan(data, rows);
-        rows = [];
+        [rows, size] = [[], Math.min(4 * size, this.batchSize(PAGE_ROWS))];
       }
     }
     yield runPlan(data, rows);
   }
 
-  async *#scan(range: StoreRange, reverse: boolean): AsyncGenerator<KvPair> {
-    const { snapshot, options } = this.#view;
+  /** Scans the snapshot in pages that grow from `first` rows. */
+  async *#scanGrowing(range: StoreRange, reverse: boolean, first: number): AsyncGenerator<KvPair> {
+    for (let [rest, size] = [range, first]; ; size = Math.min(4 * size, PAGE_ROWS)) {
+      const pairs = await this.scanStored(rest, size, reverse, false);
+      yield* pairs;
+      const key = pairs[size - 1]?.key;
+      if (key === undefined) return;
+      rest = reverse ? { start: range.start, end: key } : { start: successor(key), end: range.end };
+    }
+  }
+
+  async *#scan(range: StoreRange, reverse: boolean, first: number): AsyncGenerator<KvPair> {
     const sign = reverse ? -1 : 1;
     const writes = this.writesIn(range, reverse);
     let write = writes.next().value;
-    for await (const pair of snapshot.scan({ ...options, ...range, reverse, pageSize: PAGE_ROWS })) {
-      this.noteKeys(1);
+    for await (const pair of this.#scanGrowing(range, reverse, first)) {
       let isReplaced = false;
       for (; write !== undefined && sign * compareBytes(write.key, pair.key) <= 0; write = writes.next().value) {
         isReplaced = equalBytes(write.key, pair.key);

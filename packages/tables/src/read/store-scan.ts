@@ -38,7 +38,8 @@ export async function* scanRows(source: RowSource, access: Access): AsyncGenerat
   const data = plan.encode(reverse, columns.length);
   const paging = isTopN ? 'none' : isStreamed === true ? 'growing' : 'large';
   let left = isTopN ? Number.POSITIVE_INFINITY : limit;
-  for await (const page of runPlan(source, { data, ranges, reverse, paging, arePoints: false }, typesOf(columns))) {
+  const scan = { data, ranges, reverse, paging, arePoints: false, limit: left } as const;
+  for await (const page of runPlan(source, scan, typesOf(columns))) {
     const rows = page.length > left ? page.slice(0, left) : page;
     yield inPlaces(source, columns, rows);
     left -= rows.length;
