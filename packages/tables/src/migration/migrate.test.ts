@@ -880,7 +880,7 @@ tableTest(
     const writes = new Map<number, () => Promise<unknown>>([
       [0, () => table.insert(late)],
       // This row is at the end of a large batch, so the locked attempt does not reach it.
-      [400, () => table.patch(880, { name: 'changed' })],
+      [400, () => table.patch(630, { name: 'changed' })],
       [1000, () => table.delete(1010)],
     ]);
     const change = ({ id, price }: Record<string, number>): object | Promise<object> => {
@@ -890,7 +890,7 @@ tableTest(
       return write === undefined ? changes : write().then(() => changes);
     };
     await client.migrate(one((m) => m.updateRows('products', change, { id: 'raise' })));
-    const raised = rows.map((row) => ({ ...row, price: row.id + 1, ...(row.id === 880 && { name: 'changed' }) }));
+    const raised = rows.map((row) => ({ ...row, price: row.id + 1, ...(row.id === 630 && { name: 'changed' }) }));
     assert.deepEqual(await table.all(), raised.toSpliced(1010, 1));
   },
 );

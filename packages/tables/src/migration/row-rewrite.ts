@@ -64,7 +64,7 @@ import type { Progress } from './migration-record.ts';
 /** The size of the first batch, and the most rows that a batch locks. */
 export const BATCH_ROWS = 128;
 /** Batches double up to this size until one loses to a writer. Larger ones are hardly faster, and delay the application. */
-const UNLOCKED_ROWS_MAX = 512;
+const UNLOCKED_ROWS_MAX = 256;
 /** This leaves room in a transaction for rows that grow, and for their index entries. */
 export const BATCH_BYTES = 4 * 1024 * 1024;
 /** A batch calls no further callback after this time, so that a slow one loses little work to a writer or a crash. */

@@ -11,7 +11,10 @@ import type { Index, IndexEntry } from '../definition/index-entry.ts';
 import type { Layout, Values } from '../definition/layout.ts';
 import { TableChangedError } from '../definition/table-errors.ts';
 
-/** Batches start small, so that a small table is never locked as a whole, and double up to the maximum. */
+/**
+ * Batches start small, so that a small table is never locked as a whole, and double up to the maximum. Larger ones would
+ * delay the application of an embedded database, which commits each without yielding.
+ */
 export const FIRST_BATCH_KEYS = 4;
 export const BATCH_KEYS_MAX = 256;
 const BATCH_BYTES = 4 * 1024 * 1024; // DRAWN: 500
@@ -67,6 +70,14 @@ export async function* batchesOf(client: TableClient, whole: StoreRange): AsyncG
     if (pairs.length > 0) yield { snapshot, pairs };
     range = rest;
   }
+}
+
+/** Reads from the snapshot of a batch. It does not read the batch again if it is given the batch's own key objects. */
+export function readerOf({ snapshot, pairs }: Batch): Reader {
+  return async (keys) =>
+    keys.length === pairs.length && keys.every((key, i) => key === pairs[i]?.key)
+      ? pairs.map(({ value }) => value)
+      : await snapshot.batchGet(keys);
 }
 
 /** Finds the entries that the rows with these keys lack in `indexes`. */

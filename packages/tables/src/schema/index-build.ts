@@ -37,8 +37,6 @@ import { fillEntries } from './index-fill.ts';
 
 /** A checkpoint costs one small transaction, and an interrupted build repeats about this many rows. */
 const CHECKPOINT_ROWS = 1000;
-/** Larger batches are hardly faster. They lose to more writers, and an embedded database commits each without yielding. */
-const BATCH_ROWS = 512; // DRAWN: 4, 8
 
 /** The progress of an online index build. */
 export interface IndexBuild {
@@ -198,7 +196,7 @@ async function backfill(
   const from = checkpoint !== undefined && startsWith(checkpoint, start) ? checkpoint : start;
   let sinceCheckpoint = 0;
   let range = { start: from, end } as StoreRange | undefined;
-  for (let limit = FIRST_BATCH_KEYS; range !== undefined; limit = Math.min(2 * limit, BATCH_ROWS)) {
+  for (let limit = FIRST_BATCH_KEYS; range !== undefined; limit = Math.min(2 * limit, BATCH_KEYS_MAX)) {
     await using txn = await client.begin(SNAPSHOT);
     const { snapshot } = txn.readView(range);
     // Another builder may have finished first.
@@ -251,12 +249,8 @@ async function fillBatch(
     if (!(error instanceof TransactionError || error instanceof KeyLockedError)) throw error;
   }
   await txn.rollback();
-  const duplicates: IndexMismatch[] = [];
-  for (let at = 0; at < rows.length; at += BATCH_KEYS_MAX) {
-    const keys = rows.slice(at, at + BATCH_KEYS_MAX).map(({ key }) => key);
-    duplicates.push(...(await fillLocked(context, layout, indexes, keys)));
-  }
-  return duplicates;
+  const keys = rows.map(({ key }) => key);
+  return await fillLocked(context, layout, indexes, keys);
 }
 
 /** Adds the entries of the newest versions of rows, and returns the duplicates. One that has expired is deleted instead. */

@@ -12,7 +12,15 @@ import { Layout, type Values } from '../definition/layout.ts';
 import type { ConstraintError } from '../definition/table-errors.ts';
 import { rangeOfPrefix } from '../definition/table-keys.ts';
 import { auditConstraints } from './constraint-audit.ts';
-import { auditEntries, auditRows, batchesOf, correct, type IndexMismatch, type Reader } from './index-audit.ts';
+import {
+  auditEntries,
+  auditRows,
+  batchesOf,
+  correct,
+  type IndexMismatch,
+  type Reader,
+  readerOf,
+} from './index-audit.ts';
 
 /** The number of problems of each kind that a result lists. All of them are counted and repaired. */
 const LISTED_MAX = 100;
@@ -96,10 +104,7 @@ export async function checkTable(
   for (const index of layout.indexes) {
     for await (const { snapshot, pairs } of batchesOf(client, rangeOfPrefix(index.prefix))) {
       entries += pairs.length;
-      await step(
-        (keys) => snapshot.batchGet(keys),
-        (read) => auditEntries(read, layout, index, pairs),
-      );
+      await step(readerOf({ snapshot, pairs }), (read) => auditEntries(read, layout, index, pairs));
     }
   }
   let [rows, violated] = [0, 0];
@@ -112,10 +117,7 @@ export async function checkTable(
       indexes.some(({ id, state }) => id === index.id && state === 'public'),
     );
     const rowKeys = pairs.map(({ key }) => key);
-    await step(
-      (keys) => snapshot.batchGet(keys),
-      (read) => auditRows(read, layout, complete, rowKeys),
-    );
+    await step(readerOf({ snapshot, pairs }), (read) => auditRows(read, layout, complete, rowKeys));
     if (stored.constraints === undefined) continue;
     for (const { error, expired } of await auditConstraints(txn, stored, { snapshot, pairs }, () => true)) {
       const { constraint, kind, key, message } = error;
