@@ -163,6 +163,17 @@ export class ConstrainedSchema {
     return [{ name: 'tables', up }];
   }
 
+  /** A write that a constraint may forbid together with the insert of `row`: the deletion of its parent, or a row with its range. */
+  rival(prng: Prng, table: DrawnTable, row: PlainRow): ConstrainedWrite {
+    const reference = table.references[prng.int(0, table.references.length + (table.exclusion ? 2 : 1))];
+    const parent = this.tables.find(({ name }) => name === reference?.table);
+    const key = parent?.primaryKey.map((name, i) => [name, row[`${reference?.columns[i]}`]] as const) ?? [];
+    if (parent !== undefined && key.every(([, value]) => value !== null))
+      return { table: parent, kind: 'delete', key: Object.fromEntries(key) };
+    const name = table.primaryKey.at(-1) as string;
+    return { table, kind: 'upsert', rows: [{ ...row, [name]: prng.pick(table.columns.get(name)?.values ?? []) }] };
+  }
+
   /** Without `byCondition`, the write names its rows by their primary keys. */
   write(prng: Prng, byCondition: boolean): ConstrainedWrite {
     const table = prng.pick(this.tables);

@@ -19,7 +19,8 @@ import type { MvccDump } from '../txn/mvcc-dump.ts';
 import { TxnAborted } from '../txn/region-calls.ts';
 import { ended } from '../txn/styles.ts';
 import { AUDITOR, type LoadOptions, TxnLoad } from '../txn/txn-load.ts';
-import { ConstrainedSchema, type ConstrainedWrite, executeWrite } from './constrained-schema.ts';
+import { ConstrainedSchema, type ConstrainedWrite, type DrawnTable, executeWrite } from './constrained-schema.ts';
+import type { PlainRow } from './schema.ts';
 import { comparable, SqliteConstraints, statementOf } from './sqlite-constraints.ts';
 
 await loadPushDown();
@@ -59,6 +60,8 @@ export class ConstraintLoad extends TxnLoad {
   readonly #batchSize: number | undefined;
   /** Without splits inside the tables, the store checks the reads of a commit in its only prewrite. */
   readonly #splitsTables: boolean;
+  /** The row that a transaction has written last. It has often not committed yet. */
+  #recent: readonly [DrawnTable, PlainRow] | undefined;
   #isCreated = false;
   #isMigrating = false;
   #running = 0;
@@ -132,10 +135,14 @@ export class ConstraintLoad extends TxnLoad {
     await txn.put(markerOf(record), '');
     for (let groups = prng.int(1, 3); groups > 0; groups--) {
       const calls = Array.from({ length: prng.pick([1, 1, 2, 3]) }, async () => {
+        const rival = this.#recent && prng.chance(0.6) ? this.#schema.rival(prng, ...this.#recent) : undefined;
+        if (rival !== undefined) this.#recent = undefined;
         // A write by condition has phantoms, unless the transaction is serializable.
-        const step: WritingTxn['writes'][number] = { write: this.#schema.write(prng, record.isSerializable) };
+        const write = rival ?? this.#schema.write(prng, record.isSerializable);
+        const step: WritingTxn['writes'][number] = { write };
         record.writes.push(step);
-        step.isAccepted = await executeWrite((tables.get(step.write.table.name) as AnyTable).within(txn), step.write);
+        step.isAccepted = await executeWrite((tables.get(write.table.name) as AnyTable).within(txn), write);
+        if (step.isAccepted && 'rows' in write) this.#recent = [write.table, write.rows[0] as PlainRow];
       });
       for (const result of await Promise.allSettled(calls)) if (result.status === 'rejected') throw result.reason;
       await sleep(env.clock, prng.pick([0, 0, 20, 100]));
