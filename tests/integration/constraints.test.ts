@@ -17,7 +17,6 @@ import {
   ValidationError,
 } from '@tessera/kv';
 import * as v from 'valibot';
-import { z } from 'zod';
 import { eventually } from '../support/eventually.ts';
 import { InProcessCluster } from '../support/in-process-cluster.ts';
 import { hasRelease, RELEASES, unpackRelease } from '../support/release.ts';
@@ -135,18 +134,25 @@ test('constraints: they work under the grant of an app, and a child needs to rea
   await Promise.all([owner.close(), writer.close()]);
 });
 
-test('schema: a table takes those of Zod and Valibot', async () => {
+test('schema: a table takes one of Valibot', async () => {
   await using db = await open(':memory:');
-  const schemas = [
-    z.object({ mail: z.email().toLowerCase() }),
-    v.object({ mail: v.pipe(v.string(), v.email(), v.toLowerCase()) }),
-  ];
-  for (const [i, schema] of schemas.entries()) {
-    const definition = defineTable({ name: `t${i}`, columns: { id: 'int', mail: 'text' }, primaryKey: 'id', schema });
-    const table = await db.table(definition);
-    await table.insert({ id: 1, mail: 'Ada@Example.com' });
-    await assert.rejects(table.patch(1, { mail: 'ada' }), ValidationError);
-    assert.deepEqual(await table.all(), [{ id: 1, mail: 'ada@example.com' }]);
-  }
+  const schema = v.object({ mail: v.pipe(v.string(), v.email(), v.toLowerCase()) });
+  const table = await db.table({ name: 'mails', columns: { id: 'int', mail: 'text' }, primaryKey: 'id', schema });
+  await table.insert({ id: 1, mail: 'Ada@Example.com' });
+  await assert.rejects(table.patch(1, { mail: 'ada' }), ValidationError);
+  assert.deepEqual(await table.all(), [{ id: 1, mail: 'ada@example.com' }]);
+});
+
+test('constraints: the types know the columns of a definition', () => {
   POSTS satisfies AnyDefinition;
+  // @ts-expect-error: no such column
+  defineTable({ ...USERS, checks: { a: { favourite: op.gt(0) } } });
+  // @ts-expect-error: no such column
+  defineTable({ ...USERS, checks: { a: { favorite: op.gt(op.column('other')) } } });
+  // @ts-expect-error: the column is a bigint
+  defineTable({ ...USERS, checks: { a: { id: op.gt(0) } } });
+  // @ts-expect-error: no such column
+  defineTable({ ...USERS, references: { a: { columns: ['other'], table: 'users' } } });
+  // @ts-expect-error: no such column
+  defineTable({ ...USERS, exclusions: { a: { equal: [], range: ['id', 'other'] } } });
 });
