@@ -100,8 +100,12 @@ const SKIPPED_PAGES_MAX = 4; // DRAWN: 1
 /** Up to this many scans that find only delayed jobs, the ranking is cheaper than the records of the due jobs. */
 const EMPTY_PAGES_MAX = 3; // DRAWN: 1
 
-/** A claim commits after it has parked this many jobs, which keeps its transaction small. */
-const PARKED_MAX = 1024; // DRAWN: 1, 3
+/**
+ * A claim parks about this many jobs, which keeps its transaction short. It then passes further jobs of those groups by the marks of their keys,
+ * which is a hundred times cheaper. Every claim does that again until they are parked, so their number has a limit too.
+ */
+const PARKED_MAX = 512; // DRAWN: 1, 3
+const PASSED_MAX = 65_536; // DRAWN: 2
 /** A rerun checks this often whether its key is free, because an older consumer ends the holder without handing it over. */
 const RERUN_CHECK_MS = 60_000; // DRAWN: 1
 
@@ -196,10 +200,17 @@ export class JobStore {
     const throttle = limits && (await Throttle.open(txn, records, limits, pageSize));
     const wanted = Math.min(limit, throttle?.free ?? limit);
     const heads = new Map((await this.#withRecords(txn, throttle?.heads ?? [])).map((one) => [one.candidate, one]));
-    let [resumeMs, hasSkipped, parked] = [fromMs, false, 0];
+    let [resumeMs, hasSkipped, parked, passed] = [fromMs, false, 0, 0];
+    const parkedMarks = new Set<number>();
+    const passes = ({ mark = 0, priority }: Candidate): boolean => {
+      if (parked < PARKED_MAX || mark === 0 || !parkedMarks.has(mark)) return false;
+      hasSkipped ||= priority === 0;
+      passed++;
+      return true;
+    };
     const end = (): Claims => {
       const waitMs = throttle?.finish() ?? Infinity;
-      return { claimed, resumeMs, waitMs: parked === PARKED_MAX ? 0 : waitMs };
+      return { claimed, resumeMs, waitMs: parked >= PARKED_MAX ? 0 : waitMs };
     };
     const claimHeads = (rival?: Candidate): void => {
       while (claimed.length < wanted) {
@@ -228,19 +239,26 @@ export class JobStore {
           start < page.length;
           start += size, size = Math.min(8 * size, PAGE_KEYS_MAX)
         ) {
-          const batch = await this.#withRecords(txn, page.slice(start, start + size));
+          const batch = await this.#withRecords(
+            txn,
+            page.slice(start, start + size).filter((one) => !passes(one)),
+          );
           if (throttle !== undefined) await throttle.load(batch.map(({ state }) => state?.group));
           for (const found of batch) {
             const { candidate } = found;
+            if (passes(candidate)) continue;
             claimHeads(candidate);
             if (claimed.length === wanted) return end();
             const outcome = await this.#tryClaim(txn, found, throttle);
             if (candidate.priority === 0 && !hasSkipped) resumeMs = candidate.dueMs;
             if (outcome === 'blocked') hasSkipped ||= candidate.priority === 0;
-            else if (outcome === 'parked') parked++;
-            else if (outcome !== 'gone') claimed.push(outcome);
-            if (claimed.length === wanted || parked === PARKED_MAX) return end();
+            else if (outcome === 'parked') {
+              parkedMarks.add(candidate.mark ?? 0);
+              parked++;
+            } else if (outcome !== 'gone') claimed.push(outcome);
+            if (claimed.length === wanted || parked === 2 * PARKED_MAX) return end();
           }
+          if (passed >= PASSED_MAX) return end();
         }
       }
     }
@@ -266,9 +284,9 @@ export class JobStore {
     const { end } = records.range('due', txn.nowMs);
     for (let start = records.key('due', Math.min(fromMs, txn.nowMs)); ; limit = Math.min(2 * limit, PAGE_KEYS_MAX)) {
       const page: Candidate[] = [];
-      for await (const { key } of txn.source.scan({ start, end, limit, pageSize: limit, keyOnly: true })) {
+      for await (const { key, value } of txn.source.scan({ start, end, limit, pageSize: limit })) {
         const [, dueMs, id] = records.parts(key) as [string, number, string];
-        page.push({ key, id, dueMs, priority: 0 });
+        page.push({ key, id, dueMs, priority: 0, mark: value[0] });
         start = successor(key);
       }
       if (page.length > 0) yield page;
@@ -286,9 +304,9 @@ export class JobStore {
     for (let limit = firstLimit, emptyPages = 0; ; limit = Math.min(2 * limit, PAGE_KEYS_MAX)) {
       const page: Candidate[] = [];
       let scanned = 0;
-      for await (const { key } of txn.source.scan({ start, end, limit, pageSize: limit, keyOnly: true })) {
+      for await (const { key, value } of txn.source.scan({ start, end, limit, pageSize: limit })) {
         const [, rank, dueMs, id] = records.parts(key) as [string, number, number, string];
-        if (dueMs <= txn.nowMs) page.push({ key, id, dueMs, priority: -rank });
+        if (dueMs <= txn.nowMs) page.push({ key, id, dueMs, priority: -rank, mark: value[0] });
         start = dueMs <= txn.nowMs ? successor(key) : records.range('rank', rank).end;
         scanned++;
       }
@@ -634,7 +652,7 @@ export class JobStore {
       'a job keeps its identity',
     );
     if (old !== undefined) this.#unschedule(txn, id, old);
-    const mark = state.token === null ? NO_VALUE : LEASED_VALUE;
+    const mark = state.token === null ? markOf(state.group) : LEASED_VALUE;
     txn.source.putAllOwned([
       ...this.#positions(id, state).map((key) => [key, mark] as const),
       [this.records.key('job', id), encodeValue(state)],
@@ -669,6 +687,14 @@ function identityOf(job: JobIdentity): JobIdentity {
   const identity: Record<string, unknown> = {};
   for (const name of IDENTITY) if (job[name] !== undefined) identity[name] = job[name];
   return (job.priority ?? 0) > 0 ? { ...identity, priority: job.priority as number } : identity;
+}
+
+/** Returns the value of a waiting job's keys: 0 without a group, and otherwise a hash of the group. */
+function markOf(group: string | undefined): Uint8Array {
+  if (group === undefined) return NO_VALUE;
+  let hash = 0;
+  for (let i = 0; i < group.length; i++) hash = (31 * hash + group.charCodeAt(i)) % 251;
+  return Uint8Array.of(1 + hash);
 }
 
 /** Returns the current state of a job if it is still in the delivery that a claim has begun. */

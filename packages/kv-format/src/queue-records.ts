@@ -214,6 +214,8 @@ export interface Candidate {
   readonly dueMs: number;
   /** It is 0 for a key of the schedule. */
   readonly priority: number;
+  /** The first byte of the key's value. Unless it is 0, all waiting jobs of a group have the same one. */
+  readonly mark?: number | undefined;
 }
 
 /** The value of a key that only marks a position. */

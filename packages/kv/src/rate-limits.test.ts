@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { channel } from 'node:diagnostics_channel';
 import { Prng } from '@tessera/base';
-import type { RateLimit } from './index.ts';
+import type { RateLimit, Span } from './index.ts';
 import { startScenarios } from './testing/scenarios.ts';
 
 const { cluster, pause, scenario } = await startScenarios();
@@ -89,6 +90,23 @@ scenario('rate limits: the backlog of a limited group is passed once, and keeps 
   assert.deepEqual(await takeAll(), [4, 5]);
   await queue.setRateLimits({});
   assert.deepEqual([(await queue.take())?.value, await queue.rateLimits()], [6, {}]);
+});
+
+scenario('rate limits: one claim reaches the jobs after a sudden backlog', async (db) => {
+  const queue = db.queue<number | string>('q');
+  await queue.setRateLimits({ group: { max: 1, perMs: 60_000 } });
+  await db.transaction(async (tx) => {
+    for (let i = 0; i < 2000; i++) await queue.within(tx).enqueue(i, { group: 'large' });
+    await queue.within(tx).enqueue('other', { group: 'small' });
+  });
+  await queue.take();
+  let claims = 0;
+  const start = channel('tracing:tessera-kv:start');
+  const count = (span: unknown): void => void (claims += Number((span as Span).operation === 'queue.take'));
+  start.subscribe(count);
+  const job = await queue.take();
+  start.unsubscribe(count);
+  assert.deepEqual([job?.value, claims], ['other', 1]);
 });
 
 scenario('rate limits: an idle worker continues the lines of one that has stopped', async (db, another) => {
