@@ -21,10 +21,17 @@ const stays = await db.table({
 await guests.insert({ id: 'ada', credit: 100 });
 await stays.insert({ guestId: 'ada', room: 7, arrival: '2027-05-01', departure: '2027-05-04' });
 
-const report = (error: unknown) => console.log(error instanceof ConstraintError ? error.constraint : error);
-await guests.patch('ada', { credit: op.increment(-150) }).catch(report); // noOverdraft
-await stays.insert({ guestId: 'bob', room: 8, arrival: '2027-05-01', departure: '2027-05-02' }).catch(report); // guest
-await stays.insert({ guestId: 'ada', room: 7, arrival: '2027-05-03', departure: '2027-05-05' }).catch(report); // roomIsFree
+const violations = [
+  () => guests.patch('ada', { credit: op.increment(-150) }),
+  () => stays.insert({ guestId: 'bob', room: 8, arrival: '2027-05-01', departure: '2027-05-02' }),
+  () => stays.insert({ guestId: 'ada', room: 7, arrival: '2027-05-03', departure: '2027-05-05' }),
+];
+for (const write of violations) {
+  await write().catch((error) => {
+    if (!(error instanceof ConstraintError)) throw error;
+    console.log(error.constraint); // noOverdraft, guest, roomIsFree
+  });
+}
 
 await guests.delete('ada');
 console.log(await stays.count()); // 0
