@@ -88,6 +88,9 @@ export async function run(wanted: readonly string[]): Promise<Row[]> {
     }
     rows.push(row(name, summary(ours), 'SQLite', summary(theirs)));
   }
+  for (const { name, ours, peer } of rows) {
+    console.log(`${name}: ${(ours.cpuUsPerOp / peer.cpuUsPerOp).toFixed(1)} times the CPU time of SQLite`);
+  }
   return rows;
 }
 
