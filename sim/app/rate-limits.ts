@@ -60,16 +60,20 @@ export class RateLimitChecks {
       // A listing in the same transaction shows which jobs are due.
       const [due, job] = await app.db.transaction(async (tx) => {
         const own = queue.within(tx);
-        return [(await own.list({ state: 'waiting' })).jobs.map(({ id }) => id), await own.take()] as const;
+        const { jobs } = await own.list({ state: 'waiting' });
+        return [new Map(jobs.map(({ id, dueAt }) => [id, Number(dueAt)])), await own.take()] as const;
       });
-      const allowed = waiting.filter((one) => due.includes(one.id) && mayStart(one));
+      const allowed = waiting.filter((one) => due.has(one.id) && mayStart(one));
       const taken = allowed.find(({ id }) => id === job?.id);
       expect(
         job ? taken !== undefined : allowed.length === 0,
         `take returned job ${job?.id}, and ${allowed.length} may start`,
       );
       if (job === undefined || taken === undefined) return;
-      const [first] = allowed.filter(({ group }) => group === taken.group).sort((a, b) => b.priority - a.priority);
+      // After the clock has been set back, a later job can be due earlier.
+      const [first] = allowed
+        .filter(({ group }) => group === taken.group)
+        .sort((a, b) => b.priority - a.priority || (due.get(a.id) ?? 0) - (due.get(b.id) ?? 0));
       if (taken.priority === 0) expectEqual(taken, first, 'the next job of a group');
       started.push(taken.group);
       waiting = waiting.filter((one) => one !== taken);
