@@ -12,7 +12,7 @@ import { type Intervals, isValue } from './intervals.ts';
 import { type Box, hullOf, narrowed, type Restrictions, restrictionsOf, termOf, unless } from './restrictions.ts';
 
 /** So few lookups or seeks cost less than a comparison of plans. */
-export const FEW_RANGES = 32; // DRAWN: 1
+const FEW_RANGES = 32; // DRAWN: 1
 const BRANCHES_MAX = 8;
 const ORDER_RANKS = { sort: 0, ties: 1, merge: 2, scan: 2 } as const;
 
@@ -98,7 +98,7 @@ function isEvidentlyBest(access: Access): boolean {
   return ORDER_RANKS[access.order] === 2 && (access.isScanned || access.stopsEarly) && access.isExact;
 }
 
-/** Of accesses that cover each other, the first one remains. */
+/** Removes the accesses that another one covers. If two cover each other, the first one remains. */
 function unbeaten(all: readonly Access[]): Access[] {
   return all.filter(
     (access, at) => !all.some((other, i) => i !== at && covers(other, access) && (i < at || !covers(access, other))),
