@@ -65,7 +65,16 @@ export type {
   StepOptions,
   UpdateRowsOptions,
 } from './migration/migration-types.ts';
-export type { Aggregate, Aggregates, GroupKey, GroupRow, NumericName, Result, Results } from './query/aggregate.ts';
+export type {
+  Aggregate,
+  Aggregates,
+  GroupKey,
+  GroupRow,
+  NumericName,
+  Result,
+  Results,
+  TimeName,
+} from './query/aggregate.ts';
 export type { PlanAccess, PlanEstimate, QueryPlan } from './query/explain.ts';
 export type { Direction, GroupOptions } from './query/group-selection.ts';
 export type { ExplainOptions, JoinColumns, PageOptions, Query, RowPage, Selection } from './query/query.ts';

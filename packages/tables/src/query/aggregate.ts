@@ -62,7 +62,10 @@ export type Result<C extends Columns, A> = A extends 'count'
 
 export type Results<C extends Columns, A extends Aggregates<C>> = { -readonly [Name in keyof A]: Result<C, A[Name]> };
 
-type TimeName<C extends Columns> = { [N in ColumnName<C>]: C[N] extends `date${string}` ? N : never }[ColumnName<C>];
+/** The names of the `date` and `datetime` columns. */
+export type TimeName<C extends Columns> = {
+  [N in ColumnName<C>]: C[N] extends `date${string}` ? N : never;
+}[ColumnName<C>];
 
 /** A column, or the day (`2027-01-31`) or month (`2027-01`) of a `date` or `datetime` column in UTC. */
 export type GroupKey<C extends Columns> =

@@ -5,7 +5,6 @@ import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { checkChoice, show } from '@tessera/client-core/option-check';
 import type { Column } from '../definition/column.ts';
 import { matches, type Term, termsOf } from '../definition/condition.ts';
-import type { ValueOf } from '../definition/definition.ts';
 import { type Combination, type Comparison, conditionOf } from '../definition/filter.ts';
 import type { Layout, Values } from '../definition/layout.ts';
 import type { Ordering } from '../read/access.ts';
@@ -14,23 +13,12 @@ import { comparatorOf } from '../read/table-read.ts';
 
 export type Direction = 'ascending' | 'descending' | 'asc' | 'desc';
 
-/** A column type whose values have the type `V`. */
-type TypeFor<V> = V extends string
-  ? 'text'
-  : V extends bigint
-    ? 'bigint'
-    : V extends boolean
-      ? 'boolean'
-      : V extends ValueOf<'datetime'>
-        ? 'datetime'
-        : 'real';
-
 /** Options of `groupBy(...).aggregate`. `R` is the type of its results. */
 export interface GroupOptions<R> extends CallOptions {
   /** Keeps the groups whose results satisfy this filter, as in `{ total: op.gt(100) }`. */
   readonly having?:
     | { readonly [N in keyof R]?: NonNullable<R[N]> | Comparison<NonNullable<R[N]>> | Comparison<never, 'null'> }
-    | Combination<{ [N in keyof R & string]: TypeFor<NonNullable<R[N]>> }>
+    | Combination<Record<keyof R & string, 'real' | 'bigint' | 'text' | 'boolean' | 'datetime'>>
     | undefined;
   /** Sorts the groups by these results, as in `{ total: 'desc' }`. Ties are sorted by the values of the groups. */
   readonly orderBy?: { readonly [N in keyof R]?: Direction } | undefined;
