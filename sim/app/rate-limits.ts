@@ -70,7 +70,7 @@ export class RateLimitChecks {
         `take returned job ${job?.id}, and ${allowed.length} may start`,
       );
       if (job === undefined || taken === undefined) return;
-      // After the clock has been set back, a later job can be due earlier.
+      // Across a step of PD's timestamps, a later job can be due earlier.
       const [first] = allowed
         .filter(({ group }) => group === taken.group)
         .sort((a, b) => b.priority - a.priority || (due.get(a.id) ?? 0) - (due.get(b.id) ?? 0));

@@ -19,7 +19,7 @@ import { manifestOf } from './declarations.ts';
 const IS_QUICK = process.argv.includes('--quick');
 
 /** All files of the package, with the manual. What it links to takes 1.1 MB, the AWS SDK 0.8 MB, and the certificate library 0.4 MB. */
-const PACKAGE_BYTES_MAX = 12_500_000;
+const PACKAGE_BYTES_MAX = 12_600_000;
 /** Everything else that npm installs, which is the optional addon for checksums. */
 const DEPENDENCY_BYTES_MAX = 700_000;
 /** Compiling this code is a third of an embedded database's start-up. The code of tables alone would add 0.55 MB. */

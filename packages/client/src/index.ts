@@ -84,6 +84,7 @@ export type {
   TableWatch,
   TableWatchOptions,
   TableWriteOptions,
+  TimeName,
   UpdateRowsOptions,
   UpsertOptions,
 } from '@tessera/tables';
