@@ -113,7 +113,7 @@ export class Throttle {
   readonly #queue: Window;
   readonly #groups = new Map<string, Group>();
   /** The first jobs of the open lines, in the order of delivery. */
-  #heads: (Candidate & { readonly group: Group })[] = [];
+  #heads: (Candidate & { readonly group: Group; readonly sinceMs: number })[] = [];
   #hasGates = false;
   #nextGateMs = Infinity;
 
@@ -160,8 +160,8 @@ export class Throttle {
       if (line.length <= share) group.parked = line.length;
       group.isChanged = share === 0 || line.length === 0;
       return line.slice(0, share).map((key) => {
-        const [, , rank, , id] = this.#records.parts(key) as [string, string, number, number, string];
-        return { key, id, dueMs, priority: 0 - rank, group };
+        const [, , rank, sinceMs, id] = this.#records.parts(key) as [string, string, number, number, string];
+        return { key, id, dueMs, priority: 0 - rank, group, sinceMs };
       });
     };
     const heads = (await Promise.all(Array.from(open, readLine))).flat();
@@ -174,13 +174,13 @@ export class Throttle {
   }
 
   /**
-   * Removes and returns the next parked job that may start, unless `rival` comes first. A line competes with the time of its gate, which
-   * moves whenever the line is served, so the lines and the schedule alternate.
+   * Removes and returns the next parked job that may start, unless `rival` was due before it. Lines are served in the order of their
+   * gates, which move whenever a line is served, so they alternate.
    */
   nextHead(rival: Candidate | undefined): Candidate | undefined {
     this.#heads = this.#heads.filter(({ group }) => group.window.free > 0);
     const [head] = this.#heads;
-    if (head === undefined || (rival && (rival.priority - head.priority || head.dueMs - rival.dueMs) > 0))
+    if (head === undefined || (rival && (rival.priority - head.priority || head.sinceMs - rival.dueMs) > 0))
       return undefined;
     this.#heads.shift();
     head.group.parked--;

@@ -141,3 +141,17 @@ scenario('rate limits: invalid limits and groups are rejected', async (db) => {
     await assert.rejects(queue.enqueue(1, { group: group as string }), { name: 'InvalidArgumentError' });
   assert.deepEqual(await db.queues(), []);
 });
+
+scenario('rate limits: a job that its group has delayed starts before the jobs that were due after it', async (db) => {
+  const queue = db.queue<number>('q');
+  await queue.setRateLimits({ queue: { max: 5, perMs: 1000 }, group: { max: 1, perMs: 1000 } });
+  for (let i = 0; i < 40; i++) {
+    await queue.enqueue(i, { group: i < 3 ? 'first' : `other ${i}` });
+    await pause(60);
+  }
+  const started: number[] = [];
+  const consumer = queue.consume(({ value }) => void started.push(value), { concurrency: 8 });
+  while (started.length < 40) await pause(100);
+  await consumer.stop();
+  assert.ok(started.indexOf(1) < 11 && started.indexOf(2) < 16, started.join());
+});
