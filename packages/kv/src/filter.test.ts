@@ -142,3 +142,13 @@ scenario('filter: a query with a long list of keys follows the earlier calls on 
   ]);
   assert.deepEqual([updated, (await chosen.explain()).access], [ids.length, 'primary key']);
 });
+
+scenario('filter: a combination serves as a check, and its misuse is named', async (db) => {
+  const checks = { hasToken: op.or({ credits: 0 }, { token: op.isNotNull() }) };
+  const users = await db.table(
+    defineTable({ ...USERS, name: 'checked', checks: { ...checks, some: op.not({ id: 0 }) } }),
+  );
+  await assert.rejects(users.insert({ id: 1, credits: 1 }), { name: 'ConstraintError' });
+  assert.throws(() => users.filter({ id: 1, ...op.or({ id: 1 }, { id: 2 }) }), /cannot be spread/);
+  assert.throws(() => op.not(op.in([5]) as never), /take whole filters/);
+});

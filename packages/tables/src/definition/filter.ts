@@ -20,6 +20,8 @@ const FILTERS_MAX = 100_000;
 
 type Extent = Combination<Columns>['extent'];
 
+/** Spreading a combination copies only its extent, which thereby reveals that mistake. */
+const EXTENTS = new WeakSet<object>();
 const SINGLE: Extent = { depth: 0, filters: 1 };
 
 /** A comparison of a column with values of the type `V`, made by {@link op}. */
@@ -41,14 +43,16 @@ export class Comparison<V, Kind extends 'order' | 'pattern' | 'null' = 'order'> 
 /** Filters on a table with the columns `C`, combined by {@link op}. */
 export class Combination<C extends Columns> {
   declare readonly $columns: (columns: C) => void;
-  readonly #condition: object;
+  declare readonly $combines: true;
   /** @internal How deep it is as a tree of binary operators, and how many filters it has. */
   readonly extent: { readonly depth: number; readonly filters: number };
+  readonly #condition: object;
 
   /** @internal */
   constructor(condition: object, extent = { depth: 0, filters: 1 }) {
     this.#condition = condition;
     this.extent = extent;
+    EXTENTS.add(extent);
   }
 
   /** @internal */
@@ -97,7 +101,7 @@ type ColumnChecks<C extends Columns, Other = ColumnRef<keyof C & string>> = {
 };
 
 /** The condition of a constraint: a filter, in which `op.column` can take the place of a value. */
-export type Check<C extends Columns = Columns> = ColumnChecks<C> | Pick<Combination<never>, '$columns'>;
+export type Check<C extends Columns = Columns> = ColumnChecks<C> | Pick<Combination<Columns>, '$combines'>;
 
 /** The argument of `filter`: a value or a comparison for each column that it names, or a combination of filters. */
 export type Filter<S extends Shape> = ColumnFilters<ColumnsOf<S>> | Combination<ColumnsOf<S>>;
@@ -203,6 +207,12 @@ function present<V>(subject: string, value: V): V {
 /** Returns a condition that shares no memory with `filter`. Throws InvalidArgumentError. */
 export function conditionOf(filter: unknown): object {
   if (filter instanceof Combination) return filter.condition;
+  if (filter instanceof Comparison) {
+    const example = 'op.and({ age: op.gt(1) }, { age: op.lt(6) })';
+    throw new InvalidArgumentError(
+      `filter: a comparison needs its column; op.and(), op.or() and op.not() take whole filters, as in ${example}`,
+    );
+  }
   if (!isPlain(filter)) {
     throw new InvalidArgumentError(`filter: expected an object such as { age: op.gte(18) }, not ${show(filter)}`);
   }
@@ -210,6 +220,10 @@ export function conditionOf(filter: unknown): object {
     if (name === 'and' || name === 'or' || name === 'not') {
       throw new InvalidArgumentError(`filter: "${name}" is not a column; combine filters with op.${name}()`);
     }
+    if (EXTENTS.has(wanted as object))
+      throw new InvalidArgumentError(
+        'filter: op.and(), op.or() and op.not() cannot be spread; join filters with op.and()',
+      );
     if (wanted instanceof Comparison) return [name, wanted.test];
     if (isPlain(wanted) || Array.isArray(wanted)) {
       throw new InvalidArgumentError(
