@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { toHex } from '@tessera/base';
 import { tablePrefix } from '@tessera/codec';
-import type { KeyPage, Overview } from '@tessera/dashboard/api';
+import type { Flame, KeyPage, Overview } from '@tessera/dashboard/api';
 import { open } from '@tessera/kv';
+import { encodeValue, Layout } from '@tessera/kv-format';
 import axe from 'axe-core';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { chromiumPath, openBrowser } from '../support/browser.ts';
@@ -355,7 +356,7 @@ pageTest('a job is found by its ID, revived once by a double click, and its queu
   await button(page, `Discard ${ids[0]}`).click();
   await page.getByText('No jobs.').waitFor();
   await hasRows(rowsOf(page, 'Queues'), 1);
-  await page.getByRole('heading', { name: 'Jobs of mails' }).waitFor();
+  await page.getByRole('heading', { name: 'Jobs of mails in the app shop' }).waitFor();
 });
 
 pageTest("a flame graph's URL has its time, zoom and search, also in another time zone", async (page) => {
@@ -382,6 +383,146 @@ pageTest("a flame graph's URL has its time, zoom and search, also in another tim
   await page.goBack();
   await page.getByLabel('Flame graph, 3 levels').waitFor();
 });
+
+pageTest("a zoom pins a flame graph's time, and an empty period is explained", async (page) => {
+  const overview = (await (await api('overview')).json()) as Overview;
+  const served = (await (await api('flame')).json()) as Flame;
+  const untilMs = served.untilMs ?? assert.fail('the response has no time');
+  const root = { name: '', value: 4, children: [{ name: 'main', value: 3 }] };
+  await page.route('**/api/overview', (route) => route.fulfill({ json: { ...overview, isEmbedded: false } }));
+  await page.goto(`${url}#/profiles?store=0`);
+  await page.getByText('saved for each busy minute').waitFor();
+  await page.route('**/api/flame?*', (route) => route.fulfill({ json: { ...served, root } }));
+  await page.reload();
+  const pinned = page.waitForRequest(`**/api/flame?*until=${untilMs}`);
+  await button(page, 'main').click();
+  await pinned;
+  assert.ok(page.url().includes(`until=${encodeURIComponent(new Date(untilMs).toJSON())}`));
+});
+
+pageTest('a completed job is listed and found with its result, and a job shows its options', async (page) => {
+  const queue = db.queue('a  b ', { keepCompletedMs: 600_000 });
+  const id = await queue.enqueue('first');
+  await (await queue.take())?.ack({ result: `${'x'.repeat(300)}end` });
+  await page.goto(`${url}#/queues`);
+  await link(page, '"a b "').click();
+  const heading = page.getByRole('heading', { name: 'Jobs of "' });
+  assert.equal(await heading.innerText(), 'Jobs of "a  b " in the app shop');
+  await page.getByRole('radio', { name: 'Completed', exact: true }).click();
+  await link(page, 'Show all').click();
+  await page.getByText('xend"').waitFor();
+  assert.equal(await page.getByLabel('Job ID').inputValue(), id);
+  assert.equal(await rowsOf(page, 'Jobs').getByRole('button').count(), 0);
+  await enter(page, 'Job ID', await queue.enqueue('second', { group: ' g', priority: 3, dedupeKey: 'k' }));
+  for (const text of ['group: " g"', 'priority: 3', 'dedupeKey: "k"']) await page.getByText(text).waitFor();
+});
+
+pageTest('an unchanged search queries again, and a missing table appears soon after its creation', async (page) => {
+  await page.clock.install();
+  await page.goto(`${url}#/tables?table=shop/late`);
+  await page.getByText('The table shop/late does not exist.').waitFor();
+  await page.clock.pauseAt(Date.now() + 5000);
+  const table = await db.table({ name: 'late', columns: { id: 'int' }, primaryKey: 'id' });
+  // The page's clock advances by less than the usual interval of 30 s.
+  for (let i = 0; i < 20 && !(await page.getByText('No rows.').isVisible()); i++) {
+    await page.clock.runFor(1000);
+    await api('overview');
+  }
+  await page.getByText('No rows.').waitFor();
+  await table.insert({ id: 1 });
+  await button(page, 'Find').click();
+  await hasRows(rowsOf(page, 'Rows of shop/late'), 1);
+  await page.clock.resume();
+  await page.goto(`${url}#/entries?app=shop&prefix=["late"]`);
+  await page.getByText('No entries have this key or prefix.').waitFor();
+  await page.clock.pauseAt(Date.now() + 600_000);
+  await button(page, 'Go').click();
+  await db.set(['late', 1], 1);
+  await button(page, 'Go').click();
+  await hasRows(rowsOf(page, 'Entries'), 1);
+});
+
+pageTest(
+  'no entry is created in an app that open rejects, and the first of an app needs a confirmation',
+  async (page) => {
+    assert.equal((await api('entries/entry?app=shop&key="a/b":["x"]', { version: '', value: '1' })).status, 400);
+    const layout = new Layout('a/b');
+    await db.client.transaction((txn) => txn.put(layout.data.key(['old']), encodeValue(7)));
+    await page.goto(`${url}#/entries?app=a/b&key=["old"]`);
+    assert.equal(await editor(page).inputValue(), '7');
+    await page.goto(`${url}#/entries?app=a/b&key=["x"]`);
+    await page.getByText('no application can open the app "a/b"').waitFor();
+    assert.equal(await button(page, 'Save').count(), 0);
+    await enter(page, 'Key or prefix', '"": ["x"]');
+    await page.getByText('must not be empty').waitFor();
+    const questions: string[] = [];
+    page.on('dialog', (dialog) => void (questions.push(dialog.message()) === 1 ? dialog.dismiss() : dialog.accept()));
+    for (const key of ['["x"]', '["y"]']) {
+      await enter(page, 'Key or prefix', `"  shop": ${key}`);
+      await link(page, `Create the entry ${key}`).click();
+      await editor(page).fill('1');
+      if (questions.length === 0) await button(page, 'Save').click();
+      await button(page, 'Save').click();
+      await page.getByText('Saved.').waitFor();
+    }
+    assert.deepEqual(questions, Array(2).fill('The app "  shop" has no entries. Create its first entry?'));
+    assert.equal(await page.locator('option:checked').evaluate((option) => option.label), '"\u00a0 shop"');
+  },
+);
+
+pageTest('unsaved changes are dropped only after a confirmation', async (page) => {
+  await page.goto(`${url}#/entries?app=shop&prefix=["users"]`);
+  await link(page, '["users", 1]').click();
+  await editor(page).fill('"draft"');
+  const address = page.url();
+  for (const leave of [
+    () => link(page, '["users", 2]').click(),
+    () => link(page, 'Tables').click(),
+    () => page.getByLabel('App', { exact: true }).selectOption('blog'),
+    () => page.evaluate('history.back()'),
+    () => page.evaluate('void setTimeout(() => location.reload())'),
+  ]) {
+    await Promise.all([page.waitForEvent('dialog').then((dialog) => dialog.dismiss()), leave()]);
+    assert.deepEqual([await editor(page).inputValue(), await page.evaluate('location.href')], ['"draft"', address]);
+    assert.equal(await page.getByLabel('App', { exact: true }).inputValue(), 'shop');
+  }
+  // The editor stays open on the next page of the list, so there is no question.
+  await link(page, 'Next page').click();
+  await hasRows(rowsOf(page, 'Entries'), 10);
+  page.once('dialog', (dialog) => void dialog.accept());
+  await button(page, 'Close').click();
+  await editor(page).waitFor({ state: 'detached' });
+});
+
+pageTest('the label of a key is not taken as a key', async (page) => {
+  await page.goto(`${url}#/keys?mode=txn&from=74`);
+  for (const label of ['table shop/orders row 5', '"shop": ["users", 1]', 'table shop/a b index 1 ("x")']) {
+    await enter(page, 'Go to key', label);
+    await page.getByText(label.startsWith('table') ? "label of a table's key" : "label of an app's key").waitFor();
+    assert.doesNotMatch(page.url(), /key=/);
+  }
+  await enter(page, 'Go to key', 'table of contents');
+  await page.getByText('Key not found').waitFor();
+});
+
+pageTest(
+  'a date is found in both notations but not with a time, and the order applies the typed filter',
+  async (page) => {
+    const table = await db.table({ name: 'days', columns: { day: 'date' }, primaryKey: 'day' });
+    await table.insert([{ day: '2030-01-30' }, { day: '2030-01-31' }]);
+    const rows = rowsOf(page, 'Rows of shop/days');
+    await page.goto(`${url}#/tables?table=shop/days`);
+    await hasRows(rows, 2);
+    await page.getByLabel('day', { exact: true }).fill('PlainDate(2030-01-31)');
+    await page.getByRole('radio', { name: 'Descending' }).click();
+    await page.waitForURL(/PlainDate/);
+    await hasRows(rows, 1);
+    await enter(page, 'day', 'PlainDate(2030-01-31T23:00:00)');
+    await page.getByText('is not valid; write it as in PlainDate(2030-01-31)').waitFor();
+    await enter(page, 'day', '2030-01-30');
+    await rows.getByText('2030-01-30').waitFor();
+  },
+);
 
 pageTest('a notice leaves the database healthy, and a warning does not', async (page) => {
   const overview = (await (await api('overview')).json()) as Overview;

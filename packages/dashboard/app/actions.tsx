@@ -42,19 +42,20 @@ export function ActionButton(props: {
   readonly text: string;
   /** What the action applies to, if the page has several buttons with this text. */
   readonly subject?: string;
-  /** Asked before an action that cannot be undone. */
+  /** Asked before the action. Unless `isReversible` is set, the action is presented as one that cannot be undone. */
   readonly question?: string | undefined;
+  readonly isReversible?: boolean;
   readonly isDisabled?: boolean;
   /** The message after the action has succeeded. */
   readonly done: string;
   readonly action: () => Promise<unknown>;
 }): JSX.Element {
-  const { text, subject, question } = props;
+  const { text, subject, question, isReversible = false } = props;
   const isRunning = useRef(false);
   const run = async (event: MouseEvent): Promise<void> => {
     // The second click of a double click could hit the button that has moved into the place of the first one.
     if (event.detail > 1 || isRunning.current) return;
-    if (question !== undefined && !confirm(`${question} This cannot be undone.`)) return;
+    if (question !== undefined && !confirm(isReversible ? question : `${question} This cannot be undone.`)) return;
     isRunning.current = true;
     report(undefined);
     try {
@@ -69,7 +70,7 @@ export function ActionButton(props: {
   return (
     <button
       type="button"
-      class={question === undefined ? undefined : 'danger'}
+      class={question === undefined || isReversible ? undefined : 'danger'}
       aria-label={subject === undefined ? undefined : `${text} ${subject}`}
       disabled={props.isDisabled === true}
       onClick={(event) => void run(event)}

@@ -2,6 +2,10 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { ActionButton } from './actions.tsx';
+import { useUnsavedGuard } from './route.ts';
+
+/** The parameters of the Entries and Keys pages that select the edited value. */
+const IDENTITY = ['keyspace', 'mode', 'app', 'key'];
 
 export interface Draft {
   readonly text: string;
@@ -22,12 +26,15 @@ export function Editor(props: {
   readonly isWritable: boolean;
   /** Whether `stored` is only the beginning of the value, which can then be deleted but not edited. */
   readonly isCut?: boolean;
+  /** Asked before the text is saved. */
+  readonly saveQuestion?: string | undefined;
   /** Saves the text, or deletes the key if there is none. */
   readonly write: (version: string, text?: string) => Promise<unknown>;
 }): JSX.Element {
   const { stored, isWritable, isCut = false } = props;
   const [draft, setDraft] = props.draft;
   const { text, version } = draft ?? stored;
+  useUnsavedGuard(text !== stored.text, IDENTITY);
   const write = async (from: string, value?: string): Promise<void> => {
     await props.write(from, value);
     setDraft(undefined);
@@ -52,7 +59,14 @@ export function Editor(props: {
       )}
       {isWritable ? (
         <p class="controls">
-          <ActionButton text="Save" done="Saved." isDisabled={isCut} action={() => write(version, text)} />
+          <ActionButton
+            text="Save"
+            question={props.saveQuestion}
+            isReversible
+            done="Saved."
+            isDisabled={isCut}
+            action={() => write(version, text)}
+          />
           <ActionButton
             text="Delete"
             question={`Delete ${props.name}?`}

@@ -6,9 +6,9 @@ import { ActionButton, EnableWrites } from './actions.tsx';
 import { Editor, useDraft } from './editor.tsx';
 import { bytes, expiryText, time } from './format.ts';
 import { shorten } from './key-text.ts';
-import { formatLiteral, parseKeyLiteral } from './literal.ts';
+import { formatLiteral, formatName, parseKeyLiteral } from './literal.ts';
 import { change, messageOf, useLive } from './live.ts';
-import { Panel, Select, State, Table, Value } from './parts.tsx';
+import { Name, Panel, SearchForm, Select, State, Table, Value } from './parts.tsx';
 import { go, linkFrom, linkTo, type Params, queryOf, type Route, useDefaults } from './route.ts';
 
 const EVERY_MS = 10_000;
@@ -20,6 +20,7 @@ const RESET = { cursor: undefined, key: undefined };
 export function entryParams(text: string): Params {
   if (text.trim() === '') return { prefix: undefined };
   const { app, parts } = parseKeyLiteral(text);
+  if (app === '') throw new Error('the name of an app must not be empty');
   return { ...(app !== undefined && { app }), prefix: parts.length === 0 ? undefined : formatLiteral(parts) };
 }
 
@@ -50,7 +51,7 @@ export function EntriesPage({ route }: { readonly route: Route }): JSX.Element {
           <Select
             label="App"
             value={app}
-            options={[...new Set([...apps, app])].map((value) => ({ value, text: value }))}
+            options={[...new Set([...apps, app])].map((value) => ({ value, text: formatName(value) }))}
             onChange={(value) => go(route, { ...RESET, app: value, prefix: undefined })}
           />
         )}
@@ -67,7 +68,9 @@ export function EntriesPage({ route }: { readonly route: Route }): JSX.Element {
               {apps.map((name) => (
                 <tr key={name}>
                   <th scope="row">
-                    <a href={linkFrom(route, { app: name })}>{name}</a>
+                    <a href={linkFrom(route, { app: name })}>
+                      <Name name={name} />
+                    </a>
                   </th>
                 </tr>
               ))}
@@ -96,8 +99,7 @@ function PrefixField({ route }: { readonly route: Route }): JSX.Element {
   const id = useId();
   const [text, setText] = useState(route.params.get('prefix') ?? '');
   const [error, setError] = useState('');
-  const submit = (event: Event): void => {
-    event.preventDefault();
+  const submit = (): void => {
     try {
       go(route, { ...RESET, ...entryParams(text) });
       setError('');
@@ -106,7 +108,7 @@ function PrefixField({ route }: { readonly route: Route }): JSX.Element {
     }
   };
   return (
-    <form class="controls" onSubmit={submit}>
+    <SearchForm onSearch={submit}>
       <span class="field">
         <label for={id}>Key or prefix</label>
         <input
@@ -119,7 +121,7 @@ function PrefixField({ route }: { readonly route: Route }): JSX.Element {
       </span>
       <button type="submit">Go</button>
       {error === '' ? null : <span role="alert">{error}</span>}
-    </form>
+    </SearchForm>
   );
 }
 
@@ -223,7 +225,13 @@ function Entry({ route, scope, isWritable }: Props): JSX.Element {
       {data === undefined ? null : (
         <>
           <p class="quiet">
-            {data.version === '' ? 'The entry does not exist' : `Entry of ${scope.app}`}
+            {data.version === '' ? (
+              'The entry does not exist'
+            ) : (
+              <>
+                Entry of <Name name={scope.app} />
+              </>
+            )}
             {data.value?.expiresMs === undefined ? null : `, ${expiryText(data.value.expiresMs)}`}.{' '}
             <a
               href={linkTo('keys', {
@@ -239,15 +247,22 @@ function Entry({ route, scope, isWritable }: Props): JSX.Element {
           {data.version !== '' && data.value === undefined ? (
             <p class="note bad">{UNREADABLE} Save a new value, or delete the entry.</p>
           ) : null}
-          <Editor
-            name={shorten(data.key, 200)}
-            stored={{ text: data.value?.text ?? '', version: data.version }}
-            draft={draft}
-            exists={data.version !== ''}
-            isWritable={isWritable}
-            write={write}
-          />
-          {isWritable ? (
+          {data.whyNotCreatable === undefined ? (
+            <Editor
+              name={shorten(data.key, 200)}
+              stored={{ text: data.value?.text ?? '', version: data.version }}
+              draft={draft}
+              exists={data.version !== ''}
+              isWritable={isWritable}
+              saveQuestion={
+                data.isFirst && `The app ${formatLiteral(scope.app)} has no entries. Create its first entry?`
+              }
+              write={write}
+            />
+          ) : (
+            <p class="note bad">It cannot be created: {data.whyNotCreatable}.</p>
+          )}
+          {data.whyNotCreatable !== undefined ? null : isWritable ? (
             <p class="quiet">
               Write JSON, with <code>5n</code>, <code>0x00FF</code>, <code>Date(2030-01-31T12:00:00Z)</code>,{' '}
               <code>Instant(…)</code>, <code>PlainDate(2030-01-31)</code>, <code>Map([["a", 1]])</code> and{' '}

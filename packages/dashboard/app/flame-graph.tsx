@@ -75,14 +75,17 @@ function ownValues(root: Frame): { readonly name: string; readonly value: number
 export function FlameGraph(props: {
   readonly route: Route;
   readonly root: Frame;
+  /** The end of the displayed period. A zoom writes it into the URL, because a later period may lack the frame. */
+  readonly untilMs: number | undefined;
   readonly isBytes: boolean;
 }): JSX.Element {
-  const { route, root, isBytes } = props;
+  const { route, root, untilMs, isBytes } = props;
   /** The names from the root to the zoomed frame, each after a line break. They remain valid when the data is refreshed. */
   const zoom = route.params.get('zoom') ?? '';
   const path = useMemo(() => follow(root, zoom.split('\n').slice(1)), [root, zoom]);
   const setPath = (to: readonly Frame[]): void =>
     go(route, {
+      ...(to.length > 1 && untilMs !== undefined && { until: new Date(untilMs).toJSON() }),
       zoom: to
         .slice(1)
         .map(({ name }) => `\n${name}`)

@@ -5,12 +5,32 @@ import type { KeyMode } from '../src/api.ts';
 import { parseApplicationKey } from './key-formats.ts';
 import { ENCODINGS, type Encoding, parse } from './key-text.ts';
 import { messageOf } from './live.ts';
-import { Select } from './parts.tsx';
+import { SearchForm, Select } from './parts.tsx';
 
 export const MODES = [
   { value: 'raw', text: 'raw' },
   { value: 'txn', text: 'transactional' },
 ] as const;
+
+/** The forms in which the console displays the keys of tables and of apps. They are descriptions, not the keys' bytes. */
+const TABLE_LABEL = /^(keyspace \d+: )?table (\S+|.+ (row|index|metadata)( .*)?)$/;
+const APP_LABEL = /^(keyspace \d+: )?(".*": )?((expiry .* of )?(fence |lock |queue |waiter )?)\[.*\]$/;
+
+/** Throws for a pasted label, which would otherwise name a new key that consists of the label's text. */
+function rejectLabel(text: string, encoding: Encoding | 'tuple'): void {
+  if (TABLE_LABEL.test(text.trim())) {
+    throw new Error(
+      "This is the label of a table's key, not its bytes. Find rows on the Tables page. " +
+        `If the key is this text, enter it in hex: ${parse(text, 'text')}`,
+    );
+  }
+  if (encoding === 'text' && APP_LABEL.test(text.trim())) {
+    throw new Error(
+      "This is the label of an app's key, not its bytes. For an entry, choose the encoding tuple. " +
+        'If the key is this text, choose the encoding escaped.',
+    );
+  }
+}
 
 export function KeyField(props: {
   readonly label: string;
@@ -29,9 +49,9 @@ export function KeyField(props: {
   const [encoding, setEncoding] = useState<Encoding | 'tuple'>(props.isTuple === true ? 'tuple' : 'text');
   const [mode, setMode] = useState<KeyMode>('raw');
   const [error, setError] = useState('');
-  const submit = (event: Event): void => {
-    event.preventDefault();
+  const submit = (): void => {
     try {
+      rejectLabel(text, encoding);
       if (encoding !== 'tuple') props.onKey(parse(text, encoding), props.mode ?? mode);
       else if (props.onTuple === undefined) props.onKey(parseApplicationKey(text), 'txn');
       else props.onTuple(text);
@@ -41,7 +61,7 @@ export function KeyField(props: {
     }
   };
   return (
-    <form class="controls" onSubmit={submit}>
+    <SearchForm onSearch={submit}>
       <span class="field">
         <label for={id}>{props.label}</label>
         <input
@@ -63,6 +83,6 @@ export function KeyField(props: {
       ) : null}
       <button type="submit">{props.button}</button>
       {error === '' ? null : <span role="alert">{error}</span>}
-    </form>
+    </SearchForm>
   );
 }

@@ -70,6 +70,11 @@ export function formatLiteral(value: unknown, indent?: string): string {
   }
 }
 
+/** Formats a name as a string literal if it is empty or has whitespace, quotes or invisible characters. */
+export function formatName(name: string): string {
+  return /^[^\p{C}\p{Z}"]+$/u.test(name) ? name : formatLiteral(name);
+}
+
 const WORDS = new Map<string, unknown>([
   ['true', true],
   ['false', false],
@@ -80,6 +85,7 @@ const WORDS = new Map<string, unknown>([
   ['-Infinity', Number.NEGATIVE_INFINITY],
 ]);
 const ESCAPES = new Map(Object.entries({ b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' }));
+const DAY = /^([+-]\d\d)?\d{4}-\d\d-\d\d$/;
 const TIME = /^((?:[+-]\d\d)?\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)$/;
 
 class LiteralReader {
@@ -195,6 +201,8 @@ class LiteralReader {
       if (isValid || text === 'invalid') return date;
       throw invalid;
     }
+    // `PlainDate.from` would drop a time of day.
+    if (type === 'PlainDate' && !DAY.test(text)) throw invalid;
     try {
       return type === 'Instant' ? Temporal.Instant.from(text) : Temporal.PlainDate.from(text);
     } catch {

@@ -91,9 +91,13 @@ export function useLive<T>(path: string | undefined, everyMs = 5000, subject = p
   return state !== undefined && state.subject === subject ? state : { data: undefined, error: undefined };
 }
 
+/** Repeats all requests of the page now. */
+export function reload(): Promise<unknown> {
+  return Promise.all(Array.from(pollers, (poll) => poll()));
+}
+
 /** Sends a change, and then reloads the data of the page. If the change succeeds, this also waits for the new data. */
 export async function change(path: string, body: unknown): Promise<unknown> {
-  const reload = (): Promise<unknown> => Promise.all(Array.from(pollers, (poll) => poll()));
   try {
     const response = await ask(path, { method: 'POST', headers: { [CHANGE_HEADER]: '1' }, body: JSON.stringify(body) });
     await reload();

@@ -2,7 +2,8 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useRef } from 'preact/hooks';
 import type { Shown } from '../src/api.ts';
-import type { Live } from './live.ts';
+import { formatName } from './literal.ts';
+import { type Live, reload } from './live.ts';
 
 /** Shows the loading, error or empty state of a polled request. */
 export function State({
@@ -35,6 +36,30 @@ export function Value({ shown, whole }: { readonly shown: Shown; readonly whole:
         </>
       ) : null}
     </div>
+  );
+}
+
+/** The name of an app, a queue or a repeating job. */
+export function Name({ name }: { readonly name: string }): JSX.Element {
+  const text = formatName(name);
+  return text === name ? <span>{name}</span> : <code>{text}</code>;
+}
+
+/** A form that selects what the page shows. Submitting it queries again, even if the selection is unchanged. */
+export function SearchForm(props: {
+  readonly label?: string;
+  readonly onSearch: (form: HTMLFormElement) => void;
+  readonly children: ComponentChildren;
+}): JSX.Element {
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    props.onSearch(event.currentTarget as HTMLFormElement);
+    void reload();
+  };
+  return (
+    <form class="controls" aria-label={props.label} onSubmit={submit}>
+      {props.children}
+    </form>
   );
 }
 
@@ -111,7 +136,8 @@ export function Select(props: {
       <select id={id} value={props.value} onChange={(event) => props.onChange(event.currentTarget.value)}>
         {props.options.map(({ value, text }) => (
           <option key={value} value={value}>
-            {text}
+            {/* An option collapses consecutive spaces, whatever its style is. */}
+            {text.replace(/ (?= )/g, '\u00a0')}
           </option>
         ))}
       </select>

@@ -89,12 +89,12 @@ function Graph({
     const when =
       kind === 'heap'
         ? 'Memory is sampled every half hour, unless the heap is large.'
-        : 'A CPU profile is recorded every minute.';
+        : 'A CPU profile is saved for each busy minute.';
     return <p class="note">No profiles exist for this period. {when}</p>;
   }
   return (
     <>
-      <FlameGraph route={route} root={root} isBytes={kind === 'heap'} />
+      <FlameGraph route={route} root={root} untilMs={flame.untilMs} isBytes={kind === 'heap'} />
       {used < found ? (
         <p class="quiet">
           Based on {used} of {found} profiles, sampled evenly over the period.

@@ -1,14 +1,15 @@
 /** The queues of the key-value API: the counts of each, and the jobs and repeating jobs of the selected one. */
 import type { JSX } from 'preact';
 import { useId } from 'preact/hooks';
-import type { JobChange, JobState, KeySpaces, QueueJobs, Queues } from '../src/api.ts';
+import type { CountedState, JobChange, KeySpaces, QueueJobs, Queues } from '../src/api.ts';
 import { ActionButton, EnableWrites } from './actions.tsx';
 import { count, time } from './format.ts';
+import { formatLiteral } from './literal.ts';
 import { change, useLive } from './live.ts';
-import { Choice, Select, State, Table, Value } from './parts.tsx';
+import { Choice, Name, SearchForm, Select, State, Table, Value } from './parts.tsx';
 import { go, linkTo, queryOf, type Route, useDefaults } from './route.ts';
 
-const STATES: readonly { readonly value: JobState; readonly text: string }[] = [
+const STATES: readonly { readonly value: CountedState; readonly text: string }[] = [
   { value: 'waiting', text: 'Waiting' },
   { value: 'delayed', text: 'Delayed' },
   { value: 'active', text: 'Active' },
@@ -55,10 +56,14 @@ export function QueuesPage({ route }: { readonly route: Route }): JSX.Element {
           {queues.map((one, i) => (
             <tr key={i}>
               <th scope="row">
-                <a href={linkTo('queues', { ...scope, app: one.app, queue: one.name })}>{one.name}</a>
+                <a href={linkTo('queues', { ...scope, app: one.app, queue: one.name })}>
+                  <Name name={one.name} />
+                </a>
                 {one.isPaused ? ' (paused)' : null}
               </th>
-              <td>{one.app}</td>
+              <td>
+                <Name name={one.app} />
+              </td>
               {STATES.map(({ value }) => (
                 <td key={value}>{`${count(one.counts[value])}${one.capped.includes(value) ? '+' : ''}`}</td>
               ))}
@@ -89,9 +94,10 @@ function Jobs(props: {
   const [state, cursor, wanted] = ['state', 'cursor', 'job'].map((name) => route.params.get(name) ?? '');
   const live = useLive<QueueJobs>(`api/queues/jobs?${queryOf({ ...params, state, cursor, job: wanted })}`);
   const { jobs = [], repeats = [], next } = live.data ?? {};
-  const find = (event: Event): void => {
-    event.preventDefault();
-    const job = String(new FormData(event.currentTarget as HTMLFormElement).get('job')).trim();
+  // A list has only completed jobs, or none.
+  const isCompleted = jobs[0]?.state === 'completed';
+  const find = (form: HTMLFormElement): void => {
+    const job = String(new FormData(form).get('job')).trim();
     go(route, { job, state: undefined, cursor: undefined });
   };
   const button = (text: string, action: JobChange['action'], id: string): JSX.Element => (
@@ -107,57 +113,77 @@ function Jobs(props: {
   );
   return (
     <>
-      <h2>Jobs of {params.queue}</h2>
+      <h2>
+        Jobs of <Name name={params.queue} /> in the app <Name name={params.app} />
+      </h2>
       <div class="controls">
         <Choice
           label="State"
           value={state ?? ''}
-          options={[{ value: '', text: 'All' }, ...STATES]}
+          options={[{ value: '', text: 'Not completed' }, ...STATES, { value: 'completed', text: 'Completed' }]}
           onChange={(value) => go(route, { ...params, state: value, cursor: undefined, job: undefined })}
         />
-        <form class="controls" onSubmit={find}>
+        <SearchForm onSearch={find}>
           <span class="field" key={wanted}>
             <label for={fieldId}>Job ID</label>
             <input id={fieldId} name="job" defaultValue={wanted} placeholder="any" spellcheck={false} />
           </span>
           <button type="submit">Find</button>
-        </form>
+        </SearchForm>
       </div>
       <State live={live} empty={jobs.length > 0 ? undefined : wanted ? 'No job has this ID.' : 'No jobs.'} />
       {jobs.length === 0 ? null : (
         <Table
           label="Jobs"
-          heads={['ID', 'State', 'Due or leased until', 'Attempts', 'Value', 'Last error', 'Actions']}
+          heads={[
+            'ID',
+            'State',
+            isCompleted ? 'Completed' : 'Due or leased until',
+            'Attempts',
+            'Value',
+            ...(isCompleted ? ['Result'] : ['Last error', 'Actions']),
+          ]}
         >
           {jobs.map((job) => (
             <tr key={job.id}>
               <th scope="row">
                 <code>{job.id}</code>
+                <JobOptions job={job} />
               </th>
               <td>{job.state}</td>
-              <td>{job.dueMs === undefined ? '' : time(job.dueMs)}</td>
+              <td>{timeOf(job.completedMs ?? job.dueMs)}</td>
               <td>{job.attempts}</td>
               <td>
                 <Value shown={job.value} whole={linkTo('queues', { ...params, job: job.id })} />
               </td>
-              <td class="value">
-                {job.failedMs === undefined ? job.error : `${time(job.failedMs)}: ${job.error}`}
-                {(job.stack ?? job.cause) === undefined ? null : (
-                  <details>
-                    <summary>{job.cause === undefined ? 'Stack' : 'Stack and cause'}</summary>
-                    <pre class="stack">{[job.stack ?? job.error, job.cause ?? []].flat().join('\nCaused by: ')}</pre>
-                  </details>
-                )}
-              </td>
-              <td>
-                {job.state === 'dead' ? (
-                  <>
-                    {button('Revive', 'revive', job.id)} {button('Discard', 'discard', job.id)}
-                  </>
-                ) : (
-                  button('Cancel', 'cancel', job.id)
-                )}
-              </td>
+              {isCompleted ? (
+                <td>
+                  {job.result && <Value shown={job.result} whole={linkTo('queues', { ...params, job: job.id })} />}
+                </td>
+              ) : (
+                <>
+                  <td class="value">
+                    {job.failedMs === undefined ? job.error : `${time(job.failedMs)}: ${job.error}`}
+                    {(job.stack ?? job.cause) === undefined ? null : (
+                      <details>
+                        <summary>{job.cause === undefined ? 'Stack' : 'Stack and cause'}</summary>
+                        <pre class="stack">
+                          {[job.stack ?? job.error, job.cause ?? []].flat().join('\nCaused by: ')}
+                        </pre>
+                      </details>
+                    )}
+                  </td>
+                  <td>
+                    {job.state === 'dead' ? (
+                      <>
+                        {button('Revive', 'revive', job.id)} {button('Discard', 'discard', job.id)}
+                      </>
+                    ) : (
+                      button('Cancel', 'cancel', job.id)
+                    )}
+                  </td>
+                </>
+              )}
             </tr>
           ))}
         </Table>
@@ -170,7 +196,9 @@ function Jobs(props: {
         <Table label="Repeating jobs" heads={['Repeating job', 'Schedule', 'Next occurrence', 'Actions']}>
           {repeats.map(({ name, schedule, nextMs }) => (
             <tr key={name}>
-              <th scope="row">{name}</th>
+              <th scope="row">
+                <Name name={name} />
+              </th>
               <td>
                 <code>{schedule}</code>
               </td>
@@ -181,6 +209,24 @@ function Jobs(props: {
         </Table>
       )}
       {isWritable ? null : <EnableWrites purpose="change jobs" />}
+    </>
+  );
+}
+
+function timeOf(ms: number | undefined): string {
+  return ms === undefined ? '' : time(ms);
+}
+
+/** The options with which a job was enqueued, under the names that `enqueue` has for them. */
+function JobOptions({ job }: { readonly job: QueueJobs['jobs'][number] }): JSX.Element {
+  const options = (['group', 'priority', 'dedupeKey'] as const).filter((name) => job[name] !== undefined);
+  return (
+    <>
+      {options.map((name) => (
+        <div key={name} class="value quiet">
+          <code>{`${name}: ${formatLiteral(job[name])}`}</code>
+        </div>
+      ))}
     </>
   );
 }

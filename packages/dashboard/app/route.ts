@@ -1,5 +1,5 @@
 /** The current route, such as `#/regions?store=3`. The URL holds all view state, so that a view can be shared. */
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 
 export interface Route {
   readonly page: string;
@@ -11,14 +11,44 @@ function current(): Route {
   return { page, params: new URLSearchParams(query) };
 }
 
+/** The parameters that identify the value with unsaved changes, if there is one. */
+let unsaved: readonly string[] | undefined;
+
+function dropsChanges(from: Route, to: Route): boolean {
+  if (unsaved === undefined) return false;
+  return from.page !== to.page || unsaved.some((name) => from.params.get(name) !== to.params.get(name));
+}
+
 export function useRoute(): Route {
   const [route, setRoute] = useState(current);
   useEffect(() => {
-    const onChange = (): void => setRoute(current());
+    let shown = route;
+    const onChange = (): void => {
+      // This event cannot be cancelled, so the URL is restored. Rendering again resets the selector that was changed.
+      if (dropsChanges(shown, current()) && !confirm('Discard your unsaved changes?')) {
+        history.pushState(null, '', linkFrom(shown, {}));
+      }
+      shown = current();
+      setRoute(shown);
+    };
     addEventListener('hashchange', onChange);
     return () => removeEventListener('hashchange', onChange);
   }, []);
   return route;
+}
+
+/** While `isUnsaved`, the user must confirm a reload, another page, or a change of one of the parameters in `identity`. */
+export function useUnsavedGuard(isUnsaved: boolean, identity: readonly string[]): void {
+  useLayoutEffect(() => {
+    if (!isUnsaved) return;
+    const onUnload = (event: Event): void => event.preventDefault();
+    unsaved = identity;
+    addEventListener('beforeunload', onUnload);
+    return () => {
+      unsaved = undefined;
+      removeEventListener('beforeunload', onUnload);
+    };
+  }, [isUnsaved, identity]);
 }
 
 export type Params = Readonly<Record<string, string | number | undefined>>;

@@ -1,14 +1,17 @@
 /** The table browser: the columns and indexes of each table, and its rows, found and sorted by a key. It is read-only. */
 import type { JSX } from 'preact';
-import { useId, useMemo } from 'preact/hooks';
+import { useEffect, useId, useMemo, useState } from 'preact/hooks';
 import type { KeySpaces, SstSummary, TableName, TableRows } from '../src/api.ts';
 import { type TableNames, tableKey } from './key-formats.ts';
 import { splitKeyspace } from './key-text.ts';
+import { formatName } from './literal.ts';
 import { useLive } from './live.ts';
-import { Choice, Select, State, Table, Value } from './parts.tsx';
+import { Choice, SearchForm, Select, State, Table, Value } from './parts.tsx';
 import { linkTo, type Params, queryOf, type Route, useDefaults } from './route.ts';
 
 const EVERY_MS = 30_000;
+/** While the selected table does not exist, the application may be about to create it. */
+const MISSING_EVERY_MS = 2000;
 
 /** Returns the names with which table keys are shown. It is empty if the user may not read the catalog. */
 export function useTableNames(keyspace: string | undefined, isNeeded: boolean): TableNames {
@@ -49,11 +52,14 @@ function Tables(props: {
   readonly keyspaces: KeySpaces['keyspaces'];
 }): JSX.Element {
   const { route, keyspace, keyspaces } = props;
-  const live = useLive<SstSummary[]>(`api/tables?${queryOf({ keyspace })}`, EVERY_MS);
+  const [everyMs, setEveryMs] = useState(EVERY_MS);
+  const live = useLive<SstSummary[]>(`api/tables?${queryOf({ keyspace })}`, everyMs);
   const tables = live.data ?? [];
   const name = route.params.get('table') ?? tables[0]?.name;
   useDefaults(route, { table: name });
   const table = tables.find((one) => one.name === name);
+  const isMissing = live.data !== undefined && table === undefined;
+  useEffect(() => setEveryMs(isMissing ? MISSING_EVERY_MS : EVERY_MS), [isMissing]);
   const missing = name === undefined ? 'There are no tables. Applications create them with db.table().' : undefined;
   return (
     <>
@@ -70,12 +76,15 @@ function Tables(props: {
           <Select
             label="Table"
             value={name ?? ''}
-            options={tables.map((one) => ({ value: one.name, text: one.name }))}
+            options={tables.map((one) => ({ value: one.name, text: formatName(one.name) }))}
             onChange={(value) => show({ keyspace, table: value })}
           />
         )}
       </div>
-      <State live={live} empty={table === undefined ? (missing ?? `The table ${name} does not exist.`) : undefined} />
+      <State
+        live={live}
+        empty={table === undefined ? (missing ?? `The table ${formatName(name ?? '')} does not exist.`) : undefined}
+      />
       {table === undefined ? null : <Rows key={table.id} route={route} keyspace={keyspace} table={table} />}
     </>
   );
@@ -144,16 +153,16 @@ function Finder(props: {
   const ready = table.indexes.filter(({ state }) => state === 'ready');
   const columns = ready.find(({ name }) => name === index)?.columns ?? table.primaryKey;
   const base = { keyspace, table: table.name, index, order };
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    const form = new FormData(event.currentTarget as HTMLFormElement);
+  const find = (direction: string): void => {
+    const typed = (i: number): string => (document.getElementById(`${id}-${i}`) as HTMLInputElement).value;
     show({
       ...base,
-      ...Object.fromEntries(columns.map((column) => [`where.${column}`, String(form.get(`where.${column}`))])),
+      order: direction,
+      ...Object.fromEntries(columns.map((column, i) => [`where.${column}`, typed(i)])),
     });
   };
   return (
-    <form class="controls" aria-label="Find rows" onSubmit={submit}>
+    <SearchForm label="Find rows" onSearch={() => find(order)}>
       <Select
         label="Sort by"
         value={index}
@@ -167,16 +176,15 @@ function Finder(props: {
           { value: '', text: 'Ascending' },
           { value: 'desc', text: 'Descending' },
         ]}
-        onChange={(value) => show({ ...Object.fromEntries(route.params), ...base, order: value, cursor: undefined })}
+        onChange={find}
       />
       {columns.map((column, i) => {
         const value = route.params.get(`where.${column}`) ?? '';
         return (
-          <span class="field" key={JSON.stringify([column, value])}>
+          <span class="field" key={JSON.stringify([index, order, column, value])}>
             <label for={`${id}-${i}`}>{column}</label>
             <input
               id={`${id}-${i}`}
-              name={`where.${column}`}
               defaultValue={value}
               placeholder={
                 table.columns.find(({ name }) => name === column)?.type.endsWith('?') ? 'any, or null' : 'any'
@@ -187,7 +195,7 @@ function Finder(props: {
         );
       })}
       <button type="submit">Find</button>
-    </form>
+    </SearchForm>
   );
 }
 

@@ -288,6 +288,10 @@ export interface EntryDetail {
   readonly version: string;
   /** Absent if the entry does not exist, or if the application cannot read it. */
   readonly value: ShownRecord | undefined;
+  /** Present if the entry does not exist, and its app has no other entries. */
+  readonly isFirst?: true;
+  /** Present if the entry does not exist, and the console does not create it. */
+  readonly whyNotCreatable?: string;
 }
 
 export interface EntryChange {
@@ -465,6 +469,8 @@ export interface Flame {
   /** The number of profiles in the period (`found`) and the number that were summed (`used`). */
   readonly found: number;
   readonly used: number;
+  /** The end of the period, by PD's clock. It is absent if the profiles could not be listed. */
+  readonly untilMs?: number;
 }
 
 export interface Setting {
@@ -484,14 +490,16 @@ export interface StoreSettings {
   readonly sources: readonly SourceState[];
 }
 
-export type JobState = 'waiting' | 'delayed' | 'active' | 'dead';
+/** Completed jobs are not counted, because their stored records include expired ones. */
+export type CountedState = 'waiting' | 'delayed' | 'active' | 'dead';
+export type JobState = CountedState | 'completed';
 
 export interface QueueSummary {
   readonly app: string;
   readonly name: string;
-  readonly counts: Readonly<Record<JobState, number>>;
+  readonly counts: Readonly<Record<CountedState, number>>;
   /** The states whose counts are lower bounds, because the console stopped counting. */
-  readonly capped: readonly JobState[];
+  readonly capped: readonly CountedState[];
   /** It is absent unless the queue is paused. */
   readonly isPaused?: true;
 }
@@ -516,6 +524,12 @@ export interface QueueJobs {
     readonly cause: string | undefined;
     /** When a dead job failed for the last time. */
     readonly failedMs: number | undefined;
+    readonly completedMs: number | undefined;
+    /** The result of a completed job, unless it is undefined. */
+    readonly result: Shown | undefined;
+    readonly group: string | undefined;
+    readonly priority: number | undefined;
+    readonly dedupeKey: string | undefined;
   }[];
   readonly next: string | undefined;
   readonly repeats: readonly { readonly name: string; readonly schedule: string; readonly nextMs: number }[];

@@ -37,7 +37,13 @@ test('literal: every value is read back from its text, on one line or indented',
 test('literal: a text that is invalid, or would be changed by parsing, is rejected', () => {
   const invalid = ['', 'ada', '[1 2]', '[1', '"a', '"\\q"', '"\\u{110000}"', '1 1', '0xF', '007', '1e999', 'Map([1])'];
   const lossy = ['9007199254740993', '{a: 1, a: 2}', 'Date(2030-02-30T00:00Z)', 'Date(2030-01-31T12:00)'];
-  for (const one of [...invalid, ...lossy, 'PlainDate(2030-02-30)', '['.repeat(100_000)]) {
+  for (const one of [
+    ...invalid,
+    ...lossy,
+    'PlainDate(2030-02-30)',
+    'PlainDate(2030-01-31T23:00:00)',
+    '['.repeat(100_000),
+  ]) {
     assert.throws(() => parseLiteral(one), LiteralError, one.slice(0, 40));
   }
 });

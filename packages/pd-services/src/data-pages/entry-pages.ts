@@ -7,6 +7,7 @@ import type { HttpUser } from '@tessera/access';
 import { concatBytes, crc32, type KeySpan, laterStart, startsWith, toHex } from '@tessera/base';
 import type { Client, Snapshot } from '@tessera/client';
 import { keyLayoutOf, sharedServicesOf } from '@tessera/client/extension';
+import { APP_NAME } from '@tessera/client-core/option-check';
 import type { Apps, EntryChange, EntryDetail, EntryPage, ListedEntry } from '@tessera/dashboard/api';
 import { formatLiteral, parseKeyLiteral, parseLiteral } from '@tessera/dashboard/literal';
 import {
@@ -72,7 +73,11 @@ async function listApps(client: Client, { user }: RouteRequest): Promise<Apps> {
 }
 
 /** Returns a view of a snapshot whose forward scans skip the keys that the user may not read. */
-function readableSource(client: Client, snapshot: Snapshot, user: HttpUser | undefined): Pick<Snapshot, 'scan'> {
+function readableSource(
+  client: Client,
+  snapshot: Pick<Snapshot, 'scan'>,
+  user: HttpUser | undefined,
+): Pick<Snapshot, 'scan'> {
   const keyspace = keyLayoutOf(client).prefix(false);
   async function* scan(options: KeySpan & { readonly limit: number }) {
     let { limit } = options;
@@ -138,12 +143,24 @@ async function longerPrefixes(
 }
 
 async function readEntry(client: Client, request: RouteRequest): Promise<EntryDetail> {
-  const { layout, parts } = keyParam(request, 'key');
+  const { app, layout, parts } = keyParam(request, 'key');
   const key = layout.data.key(parts);
   const { source, nowMs } = await readerOf(client);
   const record = await source.get(key);
-  const value = isLive(record, nowMs) ? shownRecord(client, key, record, true) : undefined;
-  return { key: formatLiteral(parts), storedKey: toHex(key), version: versionOf(record, nowMs), value };
+  const detail = { key: formatLiteral(parts), storedKey: toHex(key), version: versionOf(record, nowMs) };
+  if (isLive(record, nowMs)) return { ...detail, value: shownRecord(client, key, record, true) };
+  const why = whyNotCreatable(app);
+  if (why !== undefined) return { ...detail, value: undefined, whyNotCreatable: why };
+  const readable = readableSource(client, source, request.user);
+  const others = await Array.fromAsync(readable.scan({ ...layout.data.range([]), limit: 1, keyOnly: true }));
+  return { ...detail, value: undefined, ...(others.length === 0 && { isFirst: true }) };
+}
+
+/** An app whose name `open` rejects gets no new entries. Those that it has can be read, edited and deleted. */
+function whyNotCreatable(app: string): string | undefined {
+  const expected = APP_NAME(app);
+  if (expected === undefined) return undefined;
+  return `no application can open the app ${formatLiteral(app)}, because its name must be ${expected}`;
 }
 
 /** Saves an entry, which keeps its expiry time, or deletes it. */
@@ -152,9 +169,11 @@ async function changeEntry(client: Client, request: RouteRequest): Promise<void>
   if (typeof version !== 'string' || (value !== undefined && typeof value !== 'string')) {
     throw new HttpError(400, 'the body must have the version that was read, and a value unless the entry is deleted');
   }
-  const { layout, parts } = keyParam(request, 'key');
+  const { app, layout, parts } = keyParam(request, 'key');
   const key = layout.data.key(parts);
   const record = value === undefined ? undefined : encodeValue(parsed('value', parseLiteral, value));
+  const why = record !== undefined && version === '' ? whyNotCreatable(app) : undefined;
+  if (why !== undefined) throw new HttpError(400, why);
   await client.transaction(async (txn) => {
     const nowMs = sharedServicesOf(client).clock.steadyMs(txn.startTs);
     const old = await txn.get(key);
@@ -182,9 +201,12 @@ function versionOf(record: Uint8Array | undefined, nowMs: number): string {
 }
 
 /** The parts are validated when they are encoded. Only a prefix may be empty. */
-function keyParam({ query }: RouteRequest, name: 'key' | 'prefix'): { layout: Layout; parts: readonly KeyPart[] } {
+function keyParam(
+  { query }: RouteRequest,
+  name: 'key' | 'prefix',
+): { app: string; layout: Layout; parts: readonly KeyPart[] } {
   const { app = query.get('app'), parts } = parsed(name, parseKeyLiteral, query.get(name) || '[]');
   if (!app) throw new HttpError(400, 'the parameter app is missing; set it to the name of an app');
   if (name === 'key' && parts.length === 0) throw new HttpError(400, 'a key must have at least one part, but it is []');
-  return { layout: new Layout(app), parts: partsOf(parts as KeyPart[]) };
+  return { app, layout: new Layout(app), parts: partsOf(parts as KeyPart[]) };
 }

@@ -4,7 +4,6 @@ import type { Client } from '@tessera/client';
 import type { JobChange, JobState, QueueJobs, QueueSummary, Queues } from '@tessera/dashboard/api';
 import {
   JOB_STATES,
-  type JobInfo,
   JobStore,
   jobTransactionOf,
   Layout,
@@ -28,6 +27,7 @@ const APPS_MAX = 1000;
 const QUEUES_MAX = 100;
 const KEYS_MAX = 10_000;
 const PAGE_JOBS = 25;
+const STATES: readonly JobState[] = [...JOB_STATES, 'completed'];
 const ACTIONS: readonly JobChange['action'][] = ['cancel', 'revive', 'discard', 'cancelRepeat'];
 
 export function registerQueuePages(router: Router, pd: PdServiceHost, clients: ConsoleClients): void {
@@ -67,25 +67,30 @@ async function listQueues(client: Client): Promise<Queues> {
 /** With the parameter `job`, the list has only the job with that ID, in any state and with its whole value. */
 async function listJobs(client: Client, request: RouteRequest): Promise<QueueJobs> {
   const wanted = request.query.get('state') || undefined;
-  const state = JOB_STATES.find((one) => one === wanted);
+  const state = STATES.find((one) => one === wanted);
   if (state !== wanted)
-    throw new HttpError(400, `state must be one of ${JOB_STATES.join(', ')}, got ${JSON.stringify(wanted)}`);
+    throw new HttpError(400, `state must be one of ${STATES.join(', ')}, got ${JSON.stringify(wanted)}`);
   const reader = new QueueReader(queueParam(request), await readerOf(client), client, KEYS_MAX);
   const wantedId = request.query.get('job');
   const { jobs, cursor } = wantedId
     ? { jobs: [await reader.get(wantedId)].filter((job) => job !== undefined), cursor: undefined }
     : await reader.list({ state, limit: PAGE_JOBS, cursor: request.query.get('cursor') });
   return {
-    jobs: jobs.filter(isListed).map(({ id, state, value, attempts, dueAt, error, stack, cause, failedAt }) => ({
-      id,
-      state,
-      value: shown(value, id === wantedId),
-      attempts,
-      dueMs: dueAt?.getTime(),
-      error,
-      stack,
-      cause,
-      failedMs: failedAt?.getTime(),
+    jobs: jobs.map((job) => ({
+      id: job.id,
+      state: job.state,
+      value: shown(job.value, job.id === wantedId),
+      attempts: job.attempts,
+      dueMs: job.dueAt?.getTime(),
+      error: job.error,
+      stack: job.stack,
+      cause: job.cause,
+      failedMs: job.failedAt?.getTime(),
+      completedMs: job.completedAt?.getTime(),
+      result: job.result === undefined ? undefined : shown(job.result, job.id === wantedId),
+      group: job.group,
+      priority: job.priority,
+      dedupeKey: job.dedupeKey,
     })),
     next: cursor,
     repeats: (await reader.repeats()).map(({ name, cron, timezone, everyMs = 0, nextAt }) => ({
@@ -94,10 +99,6 @@ async function listJobs(client: Client, request: RouteRequest): Promise<QueueJob
       nextMs: nextAt.getTime(),
     })),
   };
-}
-
-function isListed(job: JobInfo<unknown>): job is JobInfo<unknown> & { state: JobState } {
-  return job.state !== 'completed';
 }
 
 async function changeJob(client: Client, request: RouteRequest): Promise<void> {

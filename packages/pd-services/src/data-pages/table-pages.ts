@@ -77,7 +77,7 @@ function queryOf(table: AnyTable, { definition, indexes }: TableInfo, params: Ro
 
 /**
  * Parses a cell as it is displayed. The column's type makes some notation optional: the quotes of a string, the `n` of a
- * bigint, and `Date()` around a time. The column checks the result.
+ * bigint, `Date()` around a time, and `PlainDate()` around a date. The column checks the result.
  */
 function parseCell(column: string, type: string, text: string): unknown {
   const trimmed = text.trim();
@@ -85,7 +85,8 @@ function parseCell(column: string, type: string, text: string): unknown {
   if (trimmed === 'null' || trimmed.startsWith('"')) return literal(trimmed);
   if (type.startsWith('text')) return text;
   if (type.startsWith('datetime')) return literal(/^\d/.test(trimmed) ? `Date(${trimmed})` : trimmed);
-  if (/^(date|decimal)/.test(type)) return trimmed;
+  if (type.startsWith('date')) return literal(/^[\d+-]/.test(trimmed) ? `PlainDate(${trimmed})` : trimmed);
+  if (type.startsWith('decimal')) return trimmed;
   return literal(type.startsWith('bigint') && /^-?\d+$/.test(trimmed) ? `${trimmed}n` : trimmed);
 }
 

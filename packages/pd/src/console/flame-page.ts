@@ -70,7 +70,7 @@ async function flameOf(ask: Ask, pd: PdContext, request: RouteRequest): Promise<
     used++;
   }
   root.value = root.children.reduce((sum, { value }) => sum + value, 0);
-  return { state: 'ok', root: root.frame(root.value * LEAST_SHARE), found: found.length, used };
+  return { state: 'ok', root: root.frame(root.value * LEAST_SHARE), found: found.length, used, untilMs };
 }
 
 /** Selects at most `PROFILES_MAX` profiles, spread evenly over the period. */
