@@ -489,3 +489,82 @@ tableTest('schema: it validates whole rows, and its output replaces only the cha
   await assert.rejects(users.insert({ id: 9, name: 'e' }), InvalidArgumentError);
   assert.equal(await users.count(), 1);
 });
+
+tableTest('schema: an upsert finds its conflict by the values that the schema returns', async (client) => {
+  const schema: Schema = {
+    '~standard': {
+      version: 1,
+      validate(value) {
+        const { email, name } = value as { email: string; name: string | null };
+        if (name === null) return { issues: [{ message: 'is missing', path: ['name'] }] };
+        return { value: { email: email.toLowerCase() } };
+      },
+    },
+  };
+  const plain = defineTable({
+    name: 'users',
+    columns: { id: 'int', email: 'text', name: 'text?', age: 'int?' },
+    primaryKey: 'id',
+    generated: { id: 'increment' },
+    uniqueIndexes: { byEmail: ['email'] },
+  });
+  const users = await client.table({ ...plain, schema });
+  const options = { onConflict: 'byEmail' } as const;
+  await (await client.table(plain)).insert({ email: 'Old', name: 'a' });
+  for (const name of ['a', 'b']) await users.upsert({ email: 'Ada', name }, options);
+  await users.upsert(
+    ['Bob', 'BOB', 'Old'].map((email) => ({ email, name: email })),
+    options,
+  );
+  await Promise.all(['Cy', 'CY', 'cy'].map((email) => users.upsert({ email, name: 'c' }, options)));
+  await client.transaction(async (txn) => {
+    await Promise.all(['Di', 'DI'].map((email) => users.within(txn).upsert({ email, name: email }, options)));
+  });
+  // This row is valid only together with the stored one.
+  await users.upsert({ email: 'ada', age: 3 }, options);
+  await assert.rejects(users.upsert({ email: 'eve' }, options), ValidationError);
+  const rows = (await users.all()).map(({ email, name, age }) => `${email} ${name} ${age}`);
+  assert.deepEqual(rows.sort(), ['Old Old null', 'ada b 3', 'bob BOB null', 'cy c null', 'di DI null']);
+});
+
+const treeWith = (onDelete: OnDelete) =>
+  defineTable({
+    name: 'tree',
+    columns: { tenant: 'int', id: 'int', upTenant: 'int?', up: 'int?' },
+    primaryKey: ['tenant', 'id'],
+    references: { parent: { columns: ['upTenant', 'up'], table: 'tree', onDelete } },
+  });
+
+tableTest('deletePrefix: it counts the rows of the prefix that its cascades delete', async (client) => {
+  const tree = await client.table(treeWith('cascade'));
+  const prng = new Prng(1);
+  const draw = (id: number) => ({ upTenant: 1, up: prng.int(0, 3) === 0 ? null : prng.int(0, id + 1) % 300 });
+  await tree.insert([1, 2].flatMap((tenant) => Array.from({ length: 300 }, (_, id) => ({ tenant, id, ...draw(id) }))));
+  assert.equal(await tree.deletePrefix([1]), 300);
+  assert.equal(await tree.filter({ tenant: 1 }).count(), 0);
+  assert.ok((await tree.count()) < 300);
+});
+
+tableTest('deletePrefix: it advises a transaction if a later batch restricts an earlier one', async (client) => {
+  const tree = await client.table(treeWith('restrict'));
+  await tree.insert(Array.from({ length: 300 }, (_, id) => ({ tenant: 1, id, upTenant: 1, up: 0 })));
+  await assert.rejects(tree.deletePrefix([1]), { name: 'ConstraintError', message: /call it in a transaction/ });
+  assert.equal(await client.transaction((txn) => tree.within(txn).deletePrefix([1])), 300);
+  await tree.insert([1, 2].map((tenant) => ({ tenant, id: 0, upTenant: 1, up: 0 })));
+  await assert.rejects(tree.deletePrefix([1]), { message: /cannot be deleted$/ });
+});
+
+tableTest('exclusions: a row that is written after its expiry must not overlap a live one', async (client) => {
+  const holds = await client.table({
+    name: 'holds',
+    columns: { id: 'int', from: 'int', to: 'int', until: 'datetime?' },
+    primaryKey: 'id',
+    ttl: { column: 'until' },
+    exclusions: { free: { equal: [], range: ['from', 'to'] } },
+  });
+  await holds.insert({ id: 1, from: 0, to: 9, until: new Date(0) });
+  await holds.insert({ id: 2, from: 0, to: 9 });
+  await assert.rejects(holds.insert({ id: 3, from: 1, to: 2, until: new Date(0) }), ConstraintError);
+  await holds.dropTtl();
+  assert.equal(await holds.count(), 1);
+});

@@ -1,6 +1,6 @@
 /** A table: the methods that write rows and change the schema, on top of those that query them. */
 
-import { isPlain } from '@tessera/base';
+import { isPlain, startsWith } from '@tessera/base';
 import type { CallOptions, Latch, Transaction, TxnContext } from '@tessera/client-core';
 import { Snapshot, trackWrites } from '@tessera/client-core';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
@@ -36,7 +36,7 @@ import { type Patch, plainFilter } from './definition/filter.ts';
 import { type Assignments, type Layout, type PlainRow, sizeBytesOf } from './definition/layout.ts';
 import type { StoredTable } from './definition/stored-table.ts';
 import { tableOf, ttlOf } from './definition/table-definition.ts';
-import { TableChangedError } from './definition/table-errors.ts';
+import { ConstraintError, TableChangedError } from './definition/table-errors.ts';
 import { infoOf, type TableInfo } from './definition/table-info.ts';
 import { rangeOfPrefix } from './definition/table-keys.ts';
 import {
@@ -331,6 +331,16 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
     const selectedIn = (txn: Transaction) => (new Table(context, undefined, txn) as unknown as AnyTable).filter(filter);
     if (this.#txn !== undefined) return await selectedIn(this.#txn).delete(checked);
     this.#guard('deletePrefix');
+    const isInPrefix = (key: Uint8Array): boolean => startsWith(key, range.start);
+    const handleOf = (row: PlainRow): Uint8Array => this.#handleOf(names.map((name) => row[name]));
+    const explain = (error: unknown): never => {
+      if (!(error instanceof ConstraintError) || error.table !== context.live.name) throw error;
+      if (!isInPrefix(context.live.cachedLayout.rowKey(handleOf(error.key)))) throw error;
+      const reason =
+        `${error.message.replace(/^.*? is violated: /s, '')}. Both rows are to be deleted, but deletePrefix commits ` +
+        'in batches; call it in a transaction, as within(txn).deletePrefix(), to delete them together';
+      throw new ConstraintError(error.table, error.constraint, error.kind, error.key, reason);
+    };
     let deleted = 0;
     const deleteAll = async (reader: Transaction, call: Latch, limits: CallOptions): Promise<void> => {
       for await (const rows of selectedIn(reader)
@@ -340,11 +350,12 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
           if (deleted > 0) call.noteBlocked();
           const changes = rows
             .splice(0, context.txn.core.batchSize(DELETE_BATCH_ROWS))
-            .map((row) => changeOf(this.#handleOf(names.map((name) => row[name])), undefined));
-          const { outcomes } = await runWrite(context, undefined, limits, call, (txn) =>
+            .map((row) => changeOf(handleOf(row), undefined));
+          const { outcomes, cascaded = [] } = await runWrite(context, undefined, limits, call, (txn) =>
             writeRows(txn, context.live, changes, timeOf(context, txn), limits),
-          );
+          ).catch(explain);
           deleted += outcomes.filter(({ before }) => before !== undefined).length;
+          deleted += cascaded.filter(isInPrefix).length;
         }
       }
     };

@@ -64,13 +64,14 @@ export class ConstraintEnforcer {
   readonly #deleted: { readonly table: LiveTable; readonly layout: Layout; readonly keys: Values[] }[] = [];
   /** The rows that were written under each layout, by latin1 key. */
   readonly #written = new Map<Layout, { readonly table: LiveTable; readonly rows: Map<string, Written> }>();
+  readonly #cascaded: Uint8Array[] = [];
 
   constructor(write: StagedWrite) {
     this.#write = write;
   }
 
-  /** Rejects with ConstraintError. */
-  async enforce(table: LiveTable, result: WriteResult): Promise<void> {
+  /** Returns {@link WriteResult.cascaded}. Rejects with ConstraintError. */
+  async enforce(table: LiveTable, result: WriteResult): Promise<Uint8Array[]> {
     for (const { after } of result.outcomes) if (after !== undefined) constraintsOf(result.layout).checkRow(after);
     this.#note(table, result);
     const hasCascades = this.#deleted.length > 0;
@@ -81,6 +82,7 @@ export class ConstraintEnforcer {
       for (const exclusion of constraintsOf(layout).exclusions)
         await this.#checkOverlaps(own, layout, exclusion, written);
     }
+    return this.#cascaded;
   }
 
   #note(table: LiveTable, { layout, outcomes }: WriteResult): void {
@@ -156,7 +158,11 @@ export class ConstraintEnforcer {
     };
     for await (const handles of this.#childHandles(dependents)) {
       const changes = handles.map((handle) => ({ handle, after }));
-      this.#note(child, await this.#write.stage(child, changes));
+      const result = await this.#write.stage(child, changes);
+      this.#note(child, result);
+      if (!layout.isReferenced) continue;
+      for (const [i, { before, after: left }] of result.outcomes.entries())
+        if (before !== undefined && left === undefined) this.#cascaded.push(layout.rowKey(handles[i] as Uint8Array));
     }
   }
 

@@ -28,6 +28,8 @@ export interface WriteResult {
   readonly layout: Layout;
   /** One outcome for each change. */
   readonly outcomes: readonly RowOutcome[];
+  /** The keys of the unexpired rows that cascades have deleted from referenced tables, which can include this one. */
+  readonly cascaded?: readonly Uint8Array[] | undefined;
 }
 
 /** The change that deletes a row if it has expired. */

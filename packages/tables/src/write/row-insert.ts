@@ -15,6 +15,7 @@ import { findNamed } from '../definition/stored-table.ts';
 import type { UpsertOptions } from '../definition/table-options.ts';
 import { checkNewReferences } from './constraint-enforcer.ts';
 import { afterPendingQueries } from './pending-queries.ts';
+import { normalized } from './row-schema.ts';
 import { duplicate, REVISIT, type RowChange, readRowsAhead, type WriteResult, writeRows } from './row-writer.ts';
 import { findOwners, uniqueKeyOf } from './unique-scan.ts';
 
@@ -197,11 +198,18 @@ export class NewRows {
     if (index === undefined || (index.state !== 'public' && !layout.unbuiltConstraints.includes(index))) {
       throw new InvalidArgumentError(`upsert: the index ${target.name} was dropped, or is still being built`);
     }
-    const fresh = this.#rows.map((row) => layout.assign(undefined, row));
-    const owners = await findOwners(txn, live, layout, index, fresh, timeOf(this.#context, txn), options, ahead);
+    const given = this.#rows.map((row) => layout.assign(undefined, row));
+    const fresh = [...given];
+    if (live.schema !== undefined)
+      for (const [i, row] of given.entries()) fresh[i] = await normalized(live.schema, layout, index.columns, row);
+    // A row that was written without the schema can have the values as they are given.
+    const wanted = live.schema === undefined ? fresh : [...fresh, ...given];
+    const owners = await findOwners(txn, live, layout, index, wanted, timeOf(this.#context, txn), options, ahead);
+    const ownerOf = (key: string | undefined) => (key === undefined ? undefined : owners.get(key));
     return this.#rows.map((row, i) => {
       const key = uniqueKeyOf(layout, index, fresh[i] ?? []);
-      const handle = key === undefined ? undefined : owners.get(key);
+      const handle =
+        ownerOf(key) ?? (fresh[i] === given[i] ? undefined : ownerOf(uniqueKeyOf(layout, index, given[i] ?? [])));
       if (handle === undefined) {
         const insert = this.#changeOf(row, true);
         if (key !== undefined) owners.set(key, insert.handle);

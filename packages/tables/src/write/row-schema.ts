@@ -3,6 +3,7 @@ import { equalBytes, latin1 } from '@tessera/base';
 import { InvalidArgumentError } from '@tessera/client-core/errors';
 import { show } from '@tessera/client-core/option-check';
 import { type Schema, validated } from '@tessera/client-core/schema';
+import type { Column } from '../definition/column.ts';
 import type { Layout, PlainRow, Values } from '../definition/layout.ts';
 import { type RowChange, SKIP } from './row-change.ts';
 
@@ -27,6 +28,30 @@ export async function withSchema(
     results.push({ handle: change.handle, after: () => after });
   }
   return results;
+}
+
+/**
+ * Returns a new row with the schema's output in `columns`, by which an upsert finds the stored row. A row that the schema
+ * rejects stays as it is, because the stored row may complete it. {@link withSchema} judges the result.
+ */
+export async function normalized(
+  schema: Schema<unknown, unknown>,
+  layout: Layout,
+  columns: readonly Column[],
+  row: Values,
+): Promise<Values> {
+  try {
+    const output = (await validated(
+      schema,
+      layout.rowOf(row),
+      () => 'a row',
+      (value) => value,
+    )) as PlainRow;
+    const names = columns.map(({ name }) => name).filter((name) => Object.hasOwn(output, name));
+    return layout.assign(row, layout.parseChanges(Object.fromEntries(names.map((name) => [name, output[name]]))));
+  } catch {
+    return row;
+  }
 }
 
 async function parsed(

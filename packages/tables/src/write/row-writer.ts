@@ -76,16 +76,23 @@ export async function writeRows(
         findCandidates(txn, table, layout, index, rows, options),
       );
     }
+    let cascaded: Uint8Array[] | undefined;
     if (layout.isConstrained && base === undefined) {
       const stage = (other: LiveTable, more: readonly RowChange[]): Promise<WriteResult> =>
         writeRows(txn, other, more, nowMs, options, state);
-      await new ConstraintEnforcer({ txn, state, nowMs, options, stage }).enforce(table, { layout, outcomes });
+      const enforcer = new ConstraintEnforcer({ txn, state, nowMs, options, stage });
+      cascaded = await enforcer.enforce(table, { layout, outcomes });
     }
     const waiting = afterPendingQueries(table.context, txn, layout, outcomes, options);
     if (waiting !== undefined) await waiting;
     await state.write();
     txn.limitCommit(layout, () => table.commitLimit(layout));
-    return { layout, stored: rows, outcomes: evictions.length === 0 ? outcomes : outcomes.slice(evictions.length) };
+    return {
+      layout,
+      cascaded,
+      stored: rows,
+      outcomes: evictions.length === 0 ? outcomes : outcomes.slice(evictions.length),
+    };
   }
 }
 
