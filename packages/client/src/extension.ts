@@ -289,7 +289,10 @@ export async function createDescribed(
   await create(internalClientOf(client), txnOf(client), description);
 }
 
-/** Returns a function that throws InvalidArgumentError for a row that a table with this definition would reject. */
-export async function rowCheckOf(definition: TableInfo['definition']): Promise<(row: PlainRow) => unknown> {
-  return (await import('@tessera/tables/stored-defaults')).rowCheckOf(definition);
+/** Returns a function that throws InvalidArgumentError or ConstraintError for a row that a table with this definition would reject. */
+export async function rowCheckOf(
+  definition: TableInfo['definition'],
+  constraints: TableInfo['constraints'],
+): Promise<(row: PlainRow, keeps: boolean) => unknown> {
+  return (await import('@tessera/tables/stored-defaults')).rowCheckOf(definition, constraints);
 }

@@ -4,8 +4,11 @@ import type { TxnContext } from '@tessera/client-core';
 import { readStored } from '../catalog/catalog.ts';
 import { createLinked } from '../catalog/references.ts';
 import type { TableClient } from '../catalog/table-client.ts';
+import type { Column } from '../definition/column.ts';
+import { constraintsOf } from '../definition/constraints.ts';
 import type { AnyDefinition } from '../definition/definition.ts';
 import { Layout, type Omitted, type PlainRow } from '../definition/layout.ts';
+import { columnsOf } from '../definition/stored-constraint.ts';
 import { findNamed, type StoredTable } from '../definition/stored-table.ts';
 import { constrained, tableOf } from '../definition/table-definition.ts';
 import type { TableInfo } from '../definition/table-info.ts';
@@ -57,14 +60,36 @@ export interface CheckedRow {
   readonly missing: string | undefined;
 }
 
-/** Converts rows as a write does, without a database. `defaults` includes the stored ones. */
-export function rowCheckOf({ defaults, ...definition }: AnyDefinition): (row: PlainRow) => CheckedRow {
-  const layout = new Layout(tableOf(definition), undefined, defaults);
-  return (row) => {
+/**
+ * Converts rows as a write does, without a database. `defaults` includes the stored ones. The function throws ConstraintError
+ * if a row fails a check whose values are all known. They are not if the row omits one and `keeps` its stored value.
+ */
+export function rowCheckOf(
+  { defaults, ...definition }: AnyDefinition,
+  constraints: TableInfo['constraints'] = [],
+): (row: PlainRow, keeps: boolean) => CheckedRow {
+  const table = tableOf(definition);
+  const stored = constraints.flatMap(({ name, rule }) => {
+    const isNew = rule.kind === 'check' && !table.constraints?.some((own) => own.name === name);
+    return isNew && columnsOf(rule).every((column) => findNamed(table.columns, column)) ? [{ name, rule }] : [];
+  });
+  const layout = new Layout(constrained(table, stored), undefined, defaults);
+  const bound = constraintsOf(layout);
+  const checks = bound.checks.map((check) => ({
+    check,
+    columns: columnsOf(check.rule).map((name) => layout.column(name)),
+  }));
+  return (row, keeps) => {
     const omitted: Omitted = { columns: [] };
     const values = layout.assign(undefined, layout.parseRow(row, omitted));
     const key = layout.valuesAt(layout.primary, values).includes(null) ? undefined : layout.handleOf(values);
     if (key !== undefined) layout.checkedKey(layout.rowKey(key));
+    const isUnknown = (column: Column): boolean =>
+      (keeps && key !== undefined) || layout.generators.has(column) || column === omitted.required;
+    for (const { check, columns } of checks) {
+      if (!omitted.columns.some((one) => columns.includes(one) && isUnknown(one)) && check.test(values) === false)
+        throw bound.failedCheck(check, values);
+    }
     const checksum = crc32(omitted.columns.map(({ id }) => id).join(), crc32(layout.rowValue(values)));
     return { key, checksum, missing: omitted.required?.name };
   };

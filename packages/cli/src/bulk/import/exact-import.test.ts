@@ -172,7 +172,7 @@ importTest('import: generated ids replace no row, and a failed import can be rep
   const text = `id,name\n${lines(700, (i) => `,new ${i}`)}${lines(800, (i) => `${i},old ${i}`)}`;
   assert.match(
     await load(2, 't', `${text},old 5\n`),
-    /800 rows were written\. Run the command again.*line 1502: .*already has/s,
+    /800 rows were written\. Resolve the following error.*line 1502: .*already has/s,
   );
   assert.equal(await load(0, 't', text), '1500 rows\n');
   assert.equal(await table.count(), 1500);

@@ -5,7 +5,13 @@
 import { createReadStream, statSync } from 'node:fs';
 import { addAbortSignal } from 'node:stream';
 import { nameHint } from '@tessera/base';
-import { type AnyDefinition, type AnyTable, InvalidArgumentError } from '@tessera/client';
+import {
+  type AnyDefinition,
+  type AnyTable,
+  ConstraintError,
+  InvalidArgumentError,
+  type TableInfo,
+} from '@tessera/client';
 import { rowCheckOf } from '@tessera/client/extension';
 import {
   type CsvLayout,
@@ -55,12 +61,16 @@ export interface SourceRow {
   readonly line: number;
 }
 
+type RowCheck = (row: SourceRow['row'], keeps: boolean) => CheckedRow;
+
 export function isJsonFile(path: string, { format = formatOfName(path) }: SourceOptions): boolean {
   return format === 'jsonl' || format === 'json';
 }
 
-export function rejectionOf({ file, line }: SourceRow, problem: string): Error {
-  return file.error(line, `${problem}. Correct it, or use --skip-lines ${line}`);
+export function rejectionOf({ file, line }: SourceRow, error: Error): Error {
+  const isOrphan = error instanceof ConstraintError && error.kind === 'reference';
+  const remedy = isOrphan ? 'Import the referenced row, correct the record' : 'Correct it';
+  return file.error(line, `${error.message}. ${remedy}, or use --skip-lines ${line} to leave it out`);
 }
 
 export class RowSource {
@@ -83,6 +93,7 @@ export class RowSource {
   readonly #notations = new Map<number, FileNotation>();
   /** The temporary copies of the pipes among the paths, which can be read only once. */
   readonly #copies = new Map<number, ScratchFile>();
+  #rowCheck: RowCheck | undefined;
 
   constructor(definition: AnyDefinition, paths: readonly string[], options: RowOptions) {
     const { columns, primaryKey, generated = {}, defaults = {} } = definition;
@@ -178,10 +189,15 @@ export class RowSource {
    * Throws UsageError for the first record that would not be stored as it is written, and prints the rows of a dry run.
    * `table` is undefined if there are no stored rows.
    */
-  async check(table: AnyTable | undefined, signal: AbortSignal | undefined): Promise<void> {
+  async check(
+    table: AnyTable | undefined,
+    constraints: TableInfo['constraints'],
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
     const { allowDuplicates, omittedColumns, dryRun } = this.#options;
     const { counts, warnings } = this;
-    const check = await rowCheckOf(this.#definition);
+    const check = (await rowCheckOf(this.#definition, constraints)) as RowCheck;
+    this.#rowCheck = check;
     using keys =
       allowDuplicates === true
         ? undefined
@@ -200,9 +216,11 @@ export class RowSource {
       for (const one of rows) {
         let checked: CheckedRow;
         try {
-          checked = check(one.row) as CheckedRow;
+          checked = check(one.row, omittedColumns !== 'reset');
         } catch (error) {
-          throw error instanceof InvalidArgumentError ? rejectionOf(one, error.message) : error;
+          throw error instanceof InvalidArgumentError || error instanceof ConstraintError
+            ? rejectionOf(one, error)
+            : error;
         }
         const { key, checksum, missing } = checked;
         if (missing !== undefined && (key === undefined || omittedColumns === 'reset')) throw missingIn(one, missing);
@@ -220,6 +238,11 @@ export class RowSource {
         warnings.add(`no record has the field ${shown(field)}, which --rename or --skip-columns names`);
     }
     warnings.finish();
+  }
+
+  /** The stored form of a row's primary key, or undefined if it is generated. Call {@link check} first. */
+  keyOf(row: SourceRow['row']): Uint8Array | undefined {
+    return (this.#rowCheck as RowCheck)(row, true).key;
   }
 
   /** A record that lacks a required column can only update a stored row. */

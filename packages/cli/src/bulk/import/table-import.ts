@@ -26,11 +26,14 @@ import { type DatabaseOptions, withDatabase } from '../database.ts';
 import { progressBar } from '../progress.ts';
 import { checkOptions, sizeOf } from './import-source.ts';
 import { isJsonFile, type RowOptions, RowSource, rejectionOf, type SourceRow } from './row-source.ts';
+import { SelfReferences, WaitingRows } from './waiting-rows.ts';
 
 const BATCH_ROWS = 500;
 /** Rows that get a new key cannot be imported twice, so most files of them are written atomically. Nothing conflicts with them. */
 const NEW_KEY_BATCH_ROWS = 20_000;
 const BATCH_LENGTH = 8 * 1024 * 1024;
+/** In a file of random order, each pass writes at least one level of a tree. A long chain would take quadratic time. */
+const PASSES_MAX = 64;
 const PARTIAL = 'the import did not finish';
 
 interface TableImportOptions extends DatabaseOptions, RowOptions {
@@ -53,7 +56,7 @@ export async function importTable(name: string, paths: readonly string[], option
   }
   using cleanup = new DisposableStack();
   const sourceOf = async (
-    { definition, defaults }: Description,
+    { definition, defaults, constraints }: Description,
     stored?: AnyTable,
     signal?: AbortSignal,
   ): Promise<RowSource> => {
@@ -61,7 +64,7 @@ export async function importTable(name: string, paths: readonly string[], option
     const source = cleanup.use(new RowSource(withDefaults, paths, options));
     try {
       await source.survey(signal);
-      await source.check(stored, signal);
+      await source.check(stored, constraints, signal);
     } catch (error) {
       if (options.dryRun !== true) terminal.err('The import is incomplete: 0 rows were written.\n');
       throw error;
@@ -76,16 +79,17 @@ export async function importTable(name: string, paths: readonly string[], option
     { ...options, createIfMissing: given !== undefined, detectFor: 'transactional' },
     async (client, signal) => {
       const stored = (await tablesNear(client, name)).find((one) => one.name === name);
-      const defaults = (stored ?? given)?.defaults;
       const existing = given !== undefined && stored === undefined ? undefined : await existingTable(client, name);
       const definition = given?.definition ?? (await (existing as AnyTable).describe()).definition;
-      const source = checked ?? (await sourceOf({ definition, ...(defaults && { defaults }) }, existing, signal));
+      const source = checked ?? (await sourceOf({ ...(stored ?? given), definition }, existing, signal));
       if (options.dryRun === true) return;
       if (stored === undefined && (given?.defaults ?? given?.constraints) !== undefined)
         await createDescribed(client, { ...given, definition });
       const table = await (given === undefined ? client.table(name) : client.table(definition));
       await table.indexBuild?.done;
-      await new RowWriter(client, table, options).writeAll(source, signal);
+      const references = new SelfReferences(table, await table.describe(), source);
+      using writer = new RowWriter(client, table, references, options);
+      await writer.writeAll(source, signal);
       const { withKey, needingKey, duplicates } = source.counts;
       const rows = withKey + needingKey - duplicates;
       const repeated = duplicates === 0 ? '' : ` (${duplicates} more repeated an earlier record)`;
@@ -109,11 +113,21 @@ class RowWriter {
   #lastWithNewKey: SourceRow | undefined;
   /** The rows of the latest transaction that was attempted. */
   #attempted: readonly SourceRow[] = [];
+  readonly #references: SelfReferences;
+  /** Whether a record may replace an earlier one, so that none may be written before those that wait. */
+  readonly #keepsOrder: boolean;
+  #waiting = new WaitingRows();
 
-  constructor(client: Client, table: AnyTable, { omittedColumns = 'keep' }: RowOptions) {
+  constructor(client: Client, table: AnyTable, references: SelfReferences, options: RowOptions) {
     this.#client = client;
     this.#table = table;
-    this.#options = { omitted: omittedColumns };
+    this.#references = references;
+    this.#options = { omitted: options.omittedColumns ?? 'keep' };
+    this.#keepsOrder = options.allowDuplicates === true;
+  }
+
+  [Symbol.dispose](): void {
+    this.#waiting[Symbol.dispose]();
   }
 
   async writeAll(source: RowSource, signal: AbortSignal): Promise<void> {
@@ -144,58 +158,106 @@ class RowWriter {
           }
         }
         if (batch.length > 0) await flush();
+        await this.#writeWaiting(signal);
       }
     } catch (error) {
       const undetermined =
         error instanceof UndeterminedError ? `, and the next ${this.#attempted.length} may have been` : '';
       const written = `${plural(this.#rows, 'row was', 'rows were')} written${undetermined}`;
-      terminal.err(`The import is incomplete: ${written}. ${this.#advice(firstLines)}.\n`);
+      terminal.err(`The import is incomplete: ${written}. ${this.#advice(firstLines, error instanceof UsageError)}.\n`);
       throw error;
     } finally {
       bar.stop();
     }
   }
 
-  #advice(firstLines: ReadonlyMap<number, number>): string {
+  #advice(firstLines: ReadonlyMap<number, number>, isRejected: boolean): string {
     const [last, [next]] = [this.#lastWithNewKey, this.#attempted];
-    if (last === undefined || next === undefined) return 'Run the command again to import all of them';
+    if (last === undefined || next === undefined)
+      return isRejected
+        ? 'Resolve the following error before you repeat the import'
+        : 'Run the command again to import all of them';
     const again = 'Rows with generated keys would be added twice, so continue with';
     if (last.fileIndex !== next.fileIndex) return `${again} ${next.file.name}`;
     return `${again} ${next.file.name} and --skip-lines ${firstLines.get(next.fileIndex)}-${next.line - 1}`;
   }
 
-  async #write(rows: readonly SourceRow[], signal: AbortSignal): Promise<void> {
+  /** With `isLast`, the rows are those that have waited. They may form cycles, so they are written in one call. */
+  async #write(rows: readonly SourceRow[], signal: AbortSignal, isLast = false): Promise<void> {
+    if (rows.length === 0) return;
     this.#attempted = rows;
     signal.throwIfAborted();
+    const mayWait = !isLast && rows[0]?.needsKey === false;
+    if (mayWait && this.#keepsOrder && this.#waiting.count > 0) return this.#waiting.add(rows);
     try {
       await this.#upsert(this.#table, rows);
     } catch (error) {
       if (error instanceof TxnTooLargeError) {
-        if (rows.length === 1) throw rejectionOf(rows[0] as SourceRow, error.message);
+        if (rows.length === 1) throw rejectionOf(rows[0] as SourceRow, error);
+        if (isLast) throw tooManyWaiting(rows.length, rows[0] as SourceRow);
         for (const half of halvesOf(rows)) await this.#write(half, signal);
         return;
       }
-      if (!isFaultOfRow(error)) throw error;
-      // This transaction always throws, so it writes nothing.
-      await this.#client.transaction(async (txn) => {
-        await this.#blame(this.#table.within(txn), rows);
-        throw error;
-      });
+      if (mayWait && this.#references.isViolation(error)) {
+        const blocked = this.#keepsOrder ? new Set() : await this.#references.blocked(rows);
+        const { ready = [], waiting = [] } = Object.groupBy(rows, (row) =>
+          blocked.size === 0 || blocked.has(row) ? 'waiting' : 'ready',
+        );
+        this.#waiting.add(waiting);
+        return await this.#write(ready, signal);
+      }
+      throw isFaultOfRow(error) ? await this.#blame(rows, error) : error;
     }
     this.#rows += rows.length;
     if (rows[0]?.needsKey === true) this.#lastWithNewKey = rows.at(-1);
   }
 
-  /** Splits a batch that the table rejects until the row at fault is found, and throws an error with its line. */
-  async #blame(table: AnyTable, rows: readonly SourceRow[]): Promise<void> {
-    for (const half of rows.length === 1 ? [rows] : halvesOf(rows)) {
-      try {
-        await this.#upsert(table, half);
-      } catch (error) {
-        if (!isFaultOfRow(error)) throw error;
-        if (half.length === 1) throw rejectionOf(half[0] as SourceRow, error.message);
-        await this.#blame(table, half);
-      }
+  /** Writes the rows whose parents were missing: in passes while there are many, and then all the rest together. */
+  async #writeWaiting(signal: AbortSignal): Promise<void> {
+    for (let pass = 0, before = Infinity; !this.#waiting.fitInOneCall; pass++) {
+      using rows = this.#waiting;
+      this.#waiting = new WaitingRows();
+      if (this.#keepsOrder || rows.count === before || pass === PASSES_MAX)
+        throw tooManyWaiting(rows.count, rows.backward().next().value[0]);
+      before = rows.count;
+      // A missing parent comes later in the file, so each pass reverses the direction.
+      for (const batch of rows.backward()) await this.#write(batch, signal);
+    }
+    using rest = this.#waiting;
+    this.#waiting = new WaitingRows();
+    await this.#write([...rest.backward()].reverse().flat(), signal, true);
+  }
+
+  /** Returns an error with the line of the row at fault, which ends the shortest part of the batch that is rejected. */
+  async #blame(rows: readonly SourceRow[], error: Error): Promise<Error> {
+    const references = this.#references;
+    // These constraints are judged on the whole batch, so a part of it may fail for another reason.
+    const named =
+      error instanceof ConstraintError && error.kind !== 'check' ? references.rowOf(error, rows) : undefined;
+    if (named !== undefined) return rejectionOf(named, error);
+    let [accepted, rejected, fault] = [0, rows.length, error];
+    while (rejected - accepted > 1) {
+      const count = (accepted + rejected) >>> 1;
+      const found = await this.#faultOf(rows.slice(0, count));
+      // A part of the batch can lack a parent that the whole has.
+      if (found === undefined || (references.isViolation(found) && !references.isViolation(error))) accepted = count;
+      else [rejected, fault] = [count, found];
+    }
+    return rejectionOf(rows[rejected - 1] as SourceRow, fault);
+  }
+
+  /** Returns the error with which the table rejects the rows, and writes nothing. */
+  async #faultOf(rows: readonly SourceRow[]): Promise<Error | undefined> {
+    const rollback = new Error('the rows are valid');
+    try {
+      return await this.#client.transaction(async (txn) => {
+        await this.#upsert(this.#table.within(txn), rows);
+        throw rollback;
+      });
+    } catch (error) {
+      if (error === rollback) return undefined;
+      if (isFaultOfRow(error)) return error;
+      throw error;
     }
   }
 
@@ -207,6 +269,14 @@ class RowWriter {
 function isFaultOfRow(error: unknown): error is Error {
   return (
     error instanceof InvalidArgumentError || error instanceof DuplicateRowError || error instanceof ConstraintError
+  );
+}
+
+function tooManyWaiting(count: number, { file, line }: SourceRow): Error {
+  return file.error(
+    line,
+    `${count} rows reference rows that are missing or come later, or wait for such rows, as this one does. They are too many ` +
+      'for one transaction. Add the missing rows, and sort the records so that referenced rows come first',
   );
 }
 
