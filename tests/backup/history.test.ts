@@ -349,7 +349,7 @@ test('history: after a fork a schedule starts a new timeline, and both remain re
     await assert.rejects(restored(open, { backups: [root], to: checkpoint + 1n }), /The next restorable time is/);
   }));
 
-test('history: a restore from a schedule rejects a time that two timelines have', () =>
+test('history: a restore from a schedule warns of a time that two timelines have', () =>
   simulate(async (simulation, open) => {
     const source = await open('V1', {}, 1);
     const root = simulation.newLocation('schedule');
@@ -367,7 +367,7 @@ test('history: a restore from a schedule rejects a time that two timelines have'
     const { checkpoint: laterTs } = await flushLog(source.client());
     const warningsAt = async (to: bigint): Promise<string> =>
       `${(await resolveSchedule<Parameters<typeof restoreChain>[1]>({ backups: [root], to })).warnings}`;
-    await assert.rejects(warningsAt(overlapTs), /both have this time.*--log/);
+    assert.match(await warningsAt(overlapTs), /both have this time/);
     assert.deepEqual([await warningsAt(sharedTs), await warningsAt(laterTs)], ['', '']);
     assert.deepEqual(await restored(open, { backups: [root] }), { a: 'new' });
   }));

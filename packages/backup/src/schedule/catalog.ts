@@ -191,7 +191,8 @@ export async function resolveSchedule<T extends ChainOptions>(options: T): Promi
   const timelines = to === undefined ? [] : timelinesAt(catalog, to);
   if (timelines.length > 1) {
     const text = `the timelines of ${timelines.join(' and ')} both have this time, because the earlier one had a faster clock`;
-    throw new BackupError('Backup:Refused', `${text}. To choose one, name a full backup and pass its log with --log`);
+    const advice = 'To choose one, name a full backup and pass its log with --log';
+    warnings.push(`${text}. This is the state of ${(first.log ?? first.backups[0])?.storage.url}. ${advice}`);
   }
   return { ...options, ...first, fallbacks, warnings, schedule: root };
 }
