@@ -65,12 +65,12 @@ export function withChild(parent: StoredTable, child: StoredTable): StoredTable 
   });
 }
 
-/** Tells the parents of `child` that it has a new reference. */
+/** Records in the parents of `child` that it has a new reference. */
 export async function linkParents(txn: Transaction, child: StoredTable): Promise<void> {
   for (const parent of await readParents(txn, child)) await writeStored(txn, withChild(parent, child));
 }
 
-/** Tells the parents of `before` that it has lost references. Without `after`, it is being dropped. */
+/** Records in the parents of `before` that it has lost references. Without `after`, it is being dropped. */
 export async function unlinkParents(txn: Transaction, before: StoredTable, after?: StoredTable): Promise<void> {
   const kept = after === undefined ? [] : parentNames(after);
   for (const name of parentNames(before)) {

@@ -24,7 +24,7 @@ export interface TableInfo {
 /** A constraint of a stored table. */
 export interface ConstraintInfo {
   readonly name: string;
-  /** Writes obey a constraint that is `validating`, but older rows may still violate it. */
+  /** A constraint that is `validating` is enforced on writes, but older rows may still violate it. */
   readonly state: 'ready' | 'validating';
   /** The rule for people to read, such as `balance >= 0`. */
   readonly description: string;

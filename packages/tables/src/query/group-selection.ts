@@ -64,8 +64,10 @@ export class GroupSelector {
   constructor(columns: readonly Column[], { having, order, limit }: GroupSelection) {
     const column = (name: string): Column => {
       const found = columns.findLast((one) => one.name === name);
-      if (found !== undefined) this.#used.add(found);
-      if (found !== undefined) return found;
+      if (found !== undefined) {
+        this.#used.add(found);
+        return found;
+      }
       const names = columns.map((one) => one.name);
       throw new InvalidArgumentError(`the groups have no result "${name}"; ${nameHint(name, names, 'results')}`);
     };

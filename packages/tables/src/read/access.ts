@@ -89,7 +89,7 @@ export class Access {
   readonly reverse: boolean = false;
   /** The terms that the rows of the ranges must still be tested for. */
   readonly terms: readonly Term[];
-  /** Whether the stores can answer from a scan of the key, without a lookup for each row. */
+  /** Whether the stores can serve the query by a scan of the key, without a lookup for each row. */
   readonly isScanned: boolean;
   /** Whether the client takes a few rows from the keys of the index, which costs less than a plan. */
   readonly isDecoded: boolean;

@@ -40,7 +40,7 @@ export interface Part {
 export interface Estimate {
   readonly access: Access;
   readonly keys: number;
-  /** Otherwise the access reads at least so many keys. */
+  /** If it is false, `keys` is a lower bound. */
   readonly isComplete: boolean;
 }
 

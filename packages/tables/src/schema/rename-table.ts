@@ -9,7 +9,7 @@ import type { StoredTable } from '../definition/stored-table.ts';
 import { NO_WRITER, writerKey } from '../definition/table-keys.ts';
 
 /**
- * `isManaged` tells whether a step has created or changed the table that has the name `to`. The caller has already renamed
+ * `isManaged` indicates whether a step has created or changed the table that has the name `to`. The caller has already renamed
  * the table's links (`renameLinks`).
  */
 export async function renameTable(
