@@ -177,9 +177,11 @@ test('merge: a higher-priority operator replaces one half of the pair', () => {
 });
 
 test('merge: PrepareMerge is not treated as a foreign epoch change, and the command is not resent', () => {
-  const { model, operators, region, order } = cluster(BY_HAND);
+  const { model, operators, real, region, order } = cluster(BY_HAND);
   order(1, 2);
   const { version } = region(1).meta.regionEpoch ?? { version: 0 };
+  for (let i = 0; real(1).merging === undefined && i < 20; i++) model.run(200);
+  model.touch(real(1));
   for (let i = 0; region(1).meta.regionEpoch?.version === version && i < 20; i++) model.run(200);
   assert.deepEqual([region(1).meta.regionEpoch?.version, region(1).meta.regionEpoch?.confVer], [version + 1, 2]);
   assert.equal(operators.of(1)?.state, 'running');

@@ -298,7 +298,10 @@ export class ModelCluster {
     region.merging = { target, atMs: this.nowMs + this.prng.int(200, 3000) };
     region.version++;
     region.confVer++;
+    // Only the next periodic heartbeat reports a prepared merge.
+    const { beatMs } = region;
     this.#changed(region);
+    region.beatMs = beatMs;
   }
 
   /** Returns whether the region still has this epoch. */

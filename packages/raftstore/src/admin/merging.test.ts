@@ -231,6 +231,31 @@ test('merge: is rolled back if the target has changed, and the source accepts wr
   await stores.close();
 });
 
+test('merge: PD is notified of a rollback and of the merged target, but not of PrepareMerge', async () => {
+  const due: number[] = [];
+  const stores = await open({}, 2, () => ({ heartbeatDue: (regionId) => void due.push(regionId) }));
+  const { source, target } = await leaders(stores);
+  await stores.advance(200);
+  const reported = (): number[] => due.splice(0).filter((id) => id <= 2);
+  reported();
+
+  const resume = hold(stores);
+  assert.equal(await merge(stores, source), undefined);
+  await stores.until(() => everywhere(stores, (peers) => peers.get(1)?.merge !== undefined));
+  assert.deepEqual(reported(), []);
+
+  assert.equal(await stores.admin(target, split('0000015', 9, false)), undefined);
+  resume();
+  await stores.until(() => everywhere(stores, (peers) => peers.get(1)?.merge === undefined));
+  await stores.advance(200);
+  assert.deepEqual(reported(), [2, 1]);
+
+  assert.equal(await merge(stores, source), undefined);
+  await stores.until(() => isMerged(stores));
+  assert.deepEqual(reported(), [2]);
+  await stores.close();
+});
+
 test('merge: a store that missed it catches up from the carried entries, although the source has no leader', async () => {
   const stores = await open();
   const { source } = await leaders(stores);

@@ -87,7 +87,9 @@ export class PeerLifecycle implements ApplyTarget {
       this.context.afterWrite(() => this.#store.flushEngine(() => {}));
     }
     if (!peer.isLeader) return;
-    this.#store.observer.heartbeatDue?.(peer.region.id);
+    // TiKV's PD cancels a merge operator as stale if it sees the `conf_ver` of PrepareMerge. As in TiKV, only a periodic
+    // heartbeat or a new leader reports that epoch, so that PD still tracks a source whose merge is blocked.
+    if (peer.merge === undefined) this.#store.observer.heartbeatDue?.(peer.region.id);
     for (const removed of before.peers) {
       if (peerById(peer.region, removed.id) === undefined && removed.id !== peer.peerId) {
         this.#store.outbox.notifyRemoved(peer.region, removed, peer.peerId);
