@@ -49,6 +49,7 @@ async function openBackup() {
     const data = engine.snapshot();
     return { kind: 'snapshot', region, engine, data, retain: ignore, release: () => data[Symbol.dispose]() };
   };
+  const kv: { read(): unknown } = { read };
   const quorum = Promise.withResolvers<Map<number, bigint>>();
   const backup = new LogBackup({
     ...env,
@@ -61,13 +62,27 @@ async function openBackup() {
       replicas: { all: () => [peer], get: () => peer },
       commands: { listenTo: ignore, stopListening: ignore },
     },
-    kv: { read },
+    kv,
     gcThreshold: new GcThreshold(),
     resolvedTs: { settled: () => quorum.promise },
     config: { flushIntervalMs: 60_000, bufferBytes: 1 << 20, scanBytesPerSecond: 1 << 30 },
     metrics: { scanned: ignore, flushed: ignore },
   } as unknown as LogBackupOptions);
-  return { env, engine, region, quorum, backup, peer, read };
+  return { env, engine, region, quorum, backup, peer, read, kv };
+}
+
+/** Makes the next read wait, as for a read index, until the returned function is called. */
+function delayRead(kv: { read(): unknown }): () => void {
+  const { read } = kv;
+  let grant = ignore;
+  kv.read = () => {
+    kv.read = read;
+    const onReady = (ready: (snapshot: unknown) => void): void => {
+      grant = () => ready(read());
+    };
+    return { kind: 'wait', onReady };
+  };
+  return () => grant();
 }
 
 async function settle(): Promise<void> {
@@ -87,6 +102,58 @@ test('log backup: a region that a merge extends into the task is logged', async 
   await settle();
 
   assert.equal(backup.state.regions, 1);
+  backup.close();
+  await engine.close();
+});
+
+test('log backup: a region that splits while it waits for a retry is logged with its new epoch', async () => {
+  const { env, engine, region, quorum, backup, peer, read, kv } = await openBackup();
+  kv.read = () => ({ kind: 'refused' });
+  backup.subscribe(taskIn('/log', 1));
+  await settle();
+  kv.read = read;
+  assert.equal(backup.state.regions, 0);
+
+  peer.region = Region.decode(Region.encode({ ...region, endKey: utf8('z'), regionEpoch: { version: 2 } }));
+  backup.regionChanged(peer.region);
+  env.clock.advance(5000);
+  await settle();
+
+  assert.ok(backup.state.bytes > 0, 'the scan has found the commit');
+  quorum.resolve(new Map([[1, 30n]]));
+  assert.equal(await backup.flush(), undefined);
+  assert.deepEqual([backup.checkpointOf(1, 1), backup.checkpointOf(1, 2)], [undefined, 30n]);
+  backup.close();
+  await engine.close();
+});
+
+test('log backup: a scan that waits for its snapshot during a pause logs nothing until the task resumes', async () => {
+  const { engine, backup, kv } = await openBackup();
+  const grant = delayRead(kv);
+  backup.subscribe(taskIn('/log', 1));
+  await settle();
+  backup.subscribe({ ...taskIn('/log', 1), paused: true });
+  grant();
+  await settle();
+  assert.deepEqual([backup.state.regions, backup.state.bytes], [0, 0]);
+
+  backup.subscribe(taskIn('/log', 1));
+  await settle();
+  assert.ok(backup.state.bytes > 0, 'the scan has found the commit');
+  backup.close();
+  await engine.close();
+});
+
+test('log backup: a late scan for a replaced task does not discard the earlier changes of the new task', async () => {
+  const { engine, backup, kv } = await openBackup();
+  const grant = delayRead(kv);
+  backup.subscribe({ ...taskIn('/old', 1), checkpoint: 25n });
+  await settle();
+  backup.subscribe(taskIn('/new', 2));
+  await settle();
+  grant();
+  await settle();
+  assert.ok(backup.state.bytes > 0, 'the commit between the two checkpoints is logged');
   backup.close();
   await engine.close();
 });

@@ -436,7 +436,11 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
       peer: region.peers.find(({ id }) => id === peer.peerId),
     });
     // The listener is attached together with the snapshot, so that no entry is missed.
+    const files = this.#files;
     const joined = (): void => {
+      // If the task was paused or replaced meanwhile, this scan would start from a checkpoint that no longer applies.
+      log.isOver = files !== this.#files || this.#closed;
+      if (log.isOver) return;
       // Another scan of the region may have joined while this one waited for its snapshot.
       if (this.#regions.has(region.id)) this.#drop(region.id);
       this.#regions.set(region.id, log);
@@ -449,6 +453,7 @@ export class LogBackup implements Observer, Isolated, IngestionLog {
       return;
     }
     try {
+      if (log.isOver) return;
       const collectedTs = gcThreshold.ofRange(region.startKey, region.endKey);
       // GC follows the checkpoint in PD, of which this store may not have been notified yet.
       const current = task.checkpoint >= collectedTs ? task : await readTask(pd);
