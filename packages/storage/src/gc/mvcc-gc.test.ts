@@ -16,7 +16,16 @@ import {
   WRITE_DEFAULTS,
   type WriteRecord,
 } from '@tessera/codec';
-import { CF, type EngineSnapshot, LsmEngine, type LsmOptions, runRead, WriteBatch } from '@tessera/engine';
+import {
+  CF,
+  type ColumnFamily,
+  type EngineSnapshot,
+  ExternalTableWriter,
+  LsmEngine,
+  type LsmOptions,
+  runRead,
+  WriteBatch,
+} from '@tessera/engine';
 import { MemoryDisk, microtasks } from '@tessera/env/memory';
 import { MvccReader, MvccScan, pointGet, readViewOf } from '../mvcc/index.ts';
 import { MODES, play } from '../txn/testing/history.ts';
@@ -390,5 +399,75 @@ for (const seed of [1, 2, 3]) {
     await gc.compactAll();
     await checkNoGarbage(gc);
     await gc.engine.close();
+  });
+}
+
+/** The versions of a deleted key and of an overwritten key, with long values, as sorted entries of both CFs. */
+function uncollectedEntries(): { cf: ColumnFamily; key: Uint8Array; value: Uint8Array }[] {
+  const encoded = (kind: 'put' | 'delete', startTs: bigint) => encodeWriteRecord(record(kind, startTs)).slice();
+  const put = (text: string, startTs: bigint) => [
+    { cf: CF.default, key: versionedKey(key(text), startTs), value: Buffer.from(`${text}@${startTs}`.padEnd(300)) },
+    { cf: CF.write, key: versionedKey(key(text), startTs + 1n), value: encoded('put', startTs) },
+  ];
+  return [
+    { cf: CF.write, key: versionedKey(key('deleted'), 21n), value: encoded('delete', 20n) },
+    ...put('deleted', 10n),
+    ...put('overwritten', 20n),
+    ...put('overwritten', 10n),
+  ];
+}
+
+// The leader has not collected the versions that this replica is collecting, so its Raft snapshot brings them back.
+for (const size of ['small', 'large']) {
+  test(`mvcc filter: a ${size} Raft snapshot that is installed at any step of a compaction keeps its visible data`, async () => {
+    const entries = uncollectedEntries();
+    const families = [CF.default, CF.write] as const;
+    const [start, end] = [key('a'), key('z')];
+    const files = families.map((cf) => ({ cf, path: `/snapshot-${cf}` }));
+    let steps = 0;
+    for (let isFinished = false; !isFinished; steps += 1 + (steps >> 1)) {
+      const disk = new MemoryDisk();
+      const gc = await Gc.open({ disk });
+      const { engine } = gc;
+      const replaceRange = (rows: typeof entries): void => {
+        const batch = new WriteBatch();
+        for (const cf of families) batch.deleteRange(cf, start, end);
+        for (const row of rows) batch.put(row.cf, row.key, row.value);
+        engine.write(batch);
+      };
+      for (const { cf, path } of files) {
+        const writer = await ExternalTableWriter.create(disk, path, cf);
+        for (const row of entries) if (row.cf === cf) writer.add(row.key, row.value);
+        await writer.finish();
+      }
+      replaceRange(entries);
+      await engine.flush();
+      gc.safePoint = 30n;
+      let isCompacted = false;
+      const compaction = engine.compactRange(CF.write).then(() => (isCompacted = true));
+      for (let step = 0; step < steps && !isCompacted; step++) await undefined;
+      isFinished = isCompacted;
+
+      if (size === 'small') replaceRange(entries);
+      else {
+        replaceRange([]);
+        await engine.flush();
+        for (const cf of families) await engine.deleteFilesInRange(cf, start, end);
+        replaceRange([]);
+        await engine.ingest(files);
+      }
+      await compaction;
+
+      for (const isCollected of [false, true]) {
+        if (isCollected) await gc.compactAll();
+        using snapshot = engine.snapshot();
+        const rows = await readAt(engine, snapshot, ['deleted', 'overwritten'], 30n);
+        assert.deepEqual(rows, [['overwritten', 'overwritten@20'.padEnd(300)]], `after ${steps} steps`);
+      }
+      assert.deepEqual([await gc.versions(), await gc.values()], [['overwritten@21 put'], 1]);
+      await engine.close();
+      assert.ok(steps < 10_000, 'the compaction runs in microtasks');
+    }
+    assert.ok(steps > 20, 'the installation was tried in the middle of the compaction');
   });
 }
