@@ -6,4 +6,11 @@ export type { DagOptions } from './dag.ts';
 export type { StreamStep } from './dag-stream.ts';
 export type { RowReader } from './executors/range-scanner.ts';
 export { type MemoryRow, MemoryRows } from './memory-rows.ts';
-export { type CoprocessorResult, type CoprocessorRun, openRequest, openStream, RequestType } from './request.ts';
+export {
+  type CoprocessorResult,
+  type CoprocessorRun,
+  countResponse,
+  openRequest,
+  openStream,
+  RequestType,
+} from './request.ts';

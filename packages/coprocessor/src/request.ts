@@ -1,6 +1,7 @@
 /** Opens a coprocessor request, which is a plan, an ANALYZE or a checksum. */
 
 import { concatBytes } from '@tessera/base';
+import { ByteSink, ColumnType, FieldType, writeDatums } from '@tessera/datum';
 import { Budget, sliced } from '@tessera/datum/budget';
 import { EvalContext } from '@tessera/datum/context';
 import { QueryError } from '@tessera/datum/eval-error';
@@ -20,6 +21,7 @@ import { KeyspaceRows, keyspaceOf, withKeyspace, withoutKeyspace } from './keysp
 /** `Request.tp`. */
 export const RequestType = { dag: 103, analyze: 104, checksum: 105 } as const;
 
+const COUNT = new FieldType({ type: ColumnType.LongLong });
 const LARGE_RESPONSE_BYTES = 64 * 1024;
 /** Estimates for the parts of a response other than its rows. */
 const CHUNK_HEADER_BYTES = 16;
@@ -97,6 +99,20 @@ export function openStream(type: number, data: Uint8Array, options: DagOptions):
       return { message: message && { ...message, range }, isLast };
     },
   };
+}
+
+/** Returns the response of a checksum without its sum, or that of a plan that counts its rows. */
+export function countResponse(
+  type: number,
+  { rows, bytes }: { readonly rows: number; readonly bytes: number },
+): Uint8Array {
+  if (type === RequestType.checksum) return tipb.ChecksumResponse.encode({ totalKvs: rows, totalBytes: bytes });
+  const sink = new ByteSink(16);
+  writeDatums([BigInt(rows)], [COUNT], sink);
+  return tipb.SelectResponse.encode({
+    chunks: [{ rowsData: sink.bytes.subarray(0, sink.length) }],
+    outputCounts: [rows],
+  });
 }
 
 /** A large response is encoded in a buffer of about its size, so that it is copied only once. */

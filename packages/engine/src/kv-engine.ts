@@ -160,6 +160,14 @@ export interface NearRow {
   value(): Uint8Array;
 }
 
+/** The rows that an MVCC read at timestamp `at` or later finds in a range, for as long as nothing is written there. */
+export interface Tally extends DataRange {
+  readonly at: bigint;
+  readonly rows: number;
+  /** The size of the rows, if the read has measured it. */
+  readonly bytes: number | undefined;
+}
+
 /**
  * The engine's state at one sequence number. Taking a snapshot copies nothing. Dispose of it promptly, because it
  * prevents space from being reclaimed.
@@ -190,6 +198,10 @@ export interface EngineSnapshot extends Disposable {
    * without finding a result. Absent in engines whose reads never miss.
    */
   pause?(): never;
+  /** Keeps a tally of this snapshot in memory, and retains its keys. Absent in engines that cannot tell what has changed. */
+  reportTally?(tally: Tally): void;
+  /** Returns the first reported tally within the range that is still true of this snapshot. */
+  findTally?(range: DataRange): Tally | undefined;
   /** Unpins the blocks that were loaded for misses. Call it after an operation, or after each page of a long scan. */
   unpin(): void;
 }

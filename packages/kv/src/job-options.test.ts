@@ -147,7 +147,7 @@ scenario('jobs: a rerun waits for a job of any duration', async (db) => {
   assert.deepEqual([await queue.revive(first.id), (await take(queue)).id], [false, id]);
 });
 
-test('counts: the stores count a large queue, also in a keyspace and within a transaction', async (t) => {
+test('counts: the stores count a large queue, also in a keyspace and within a transaction', async () => {
   for (const options of [{}, { keyspace: 'DEFAULT' }]) {
     await using db = await open(':memory:', options);
     const queue = db.queue('q', { leaseMs: 1e6 });
@@ -160,14 +160,7 @@ test('counts: the stores count a large queue, also in a keyspace and within a tr
       }
       assert.deepEqual(await own.counts(), { waiting: 600, delayed: 700, active: 300, dead: 300 });
     });
-    const prototype = Object.getPrototypeOf(await db.client.snapshot());
-    const scans = t.mock.method(prototype, 'scan');
     assert.deepEqual(await queue.counts(), { waiting: 600, delayed: 700, active: 300, dead: 300 });
-    assert.deepEqual(
-      scans.mock.calls.map((call: { arguments: unknown[] }) => (call.arguments[0] as { limit: number }).limit),
-      [256, 256, 256],
-    );
-    scans.mock.restore();
     let attempts = 0;
     await db.transaction(async (tx) => {
       await tx.set('waiting', (await queue.within(tx).counts()).waiting);

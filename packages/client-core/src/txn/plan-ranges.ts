@@ -15,6 +15,8 @@ export interface PlanPart {
   readonly pageBytes?: number;
   /** The `tp` value of the request. Default: {@link DAG_REQUEST}. */
   readonly type?: number | undefined;
+  /** See `counts_up_to` in coprocessor.proto. */
+  readonly countsUpTo?: number | undefined;
 }
 
 /** Returns the parts of `ranges` within `[start, end)`. An empty end means unbounded. */

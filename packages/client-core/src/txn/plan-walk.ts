@@ -22,6 +22,8 @@ export interface WalkedPlan {
   readonly reverse: boolean;
   /** The type of a request that is not a plan. */
   readonly type?: number;
+  /** See `counts_up_to` in coprocessor.proto. */
+  readonly countsUpTo?: number | undefined;
 }
 
 export interface PageSizes {
@@ -45,7 +47,7 @@ export async function* walkPlan(
   pages: PageSizes,
   options: ReadOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const { data, reverse, type } = plan;
+  const { data, reverse, type, countsUpTo } = plan;
   const range = spanOf(plan.ranges);
   if (range === undefined) return;
   let pagingSize = pages.first;
@@ -56,7 +58,7 @@ export async function* walkPlan(
     trim: (part) => spanOf(cutRanges(plan.ranges, part)),
     fetch(part, stop, pageBytes) {
       const ranges = part === range ? plan.ranges : cutRanges(plan.ranges, part);
-      return snapshot.runPlan(data, { ranges, reverse, pagingSize, pageBytes, type }, options, stop);
+      return snapshot.runPlan(data, { ranges, reverse, pagingSize, pageBytes, type, countsUpTo }, options, stop);
     },
   });
   try {

@@ -30,7 +30,7 @@ export async function measureRange(
     return { keys, bytes };
   }
   const range = rangeOf(context.keys, span);
-  const request = { type: CHECKSUM_REQUEST, data: EMPTY_BYTES, ranges: [range], reverse: false };
+  const request = { type: CHECKSUM_REQUEST, data: EMPTY_BYTES, ranges: [range], reverse: false, countsUpTo: Infinity };
   for await (const data of gatherPlan(context, view.snapshot, request, view.options)) {
     const { totalKvs = 0, totalBytes = 0 } = ChecksumResponse.decode(data);
     [keys, bytes] = [keys + Number(totalKvs), bytes + Number(totalBytes)];

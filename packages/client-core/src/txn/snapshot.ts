@@ -190,7 +190,7 @@ export class Snapshot implements ReadMarks {
   /** For internal use. Runs a coprocessor plan on the first region of `ranges`, or in reverse on the last. */
   async runPlan(
     data: Uint8Array,
-    { ranges, reverse, pagingSize, pageBytes = 0, type = DAG_REQUEST }: PlanPart,
+    { ranges, reverse, pagingSize, pageBytes = 0, type = DAG_REQUEST, countsUpTo = 0 }: PlanPart,
     options: ReadOptions,
     stop: AbortSignal | undefined,
   ): Promise<PlanPage> {
@@ -204,6 +204,7 @@ export class Snapshot implements ReadMarks {
       data,
       pagingSize: this.#context.core.batchSize(pagingSize),
       pagingSizeBytes: pageBytes,
+      countsUpTo: Math.min(countsUpTo, Number.MAX_SAFE_INTEGER),
       wanted: ranges,
       ranges: [],
     });

@@ -126,6 +126,7 @@ export interface RequestInit {
   readonly pagingSizeBytes?: number | undefined;
   readonly allowBatchTaskDataMerge?: boolean | undefined;
   readonly executeBatchTasksSerially?: boolean | undefined;
+  readonly countsUpTo?: number | undefined;
 }
 
 export class Request {
@@ -149,6 +150,7 @@ export class Request {
   declare pagingSizeBytes: number;
   declare allowBatchTaskDataMerge: boolean;
   declare executeBatchTasksSerially: boolean;
+  declare countsUpTo: number;
 
   constructor() {
     this.context = undefined;
@@ -170,6 +172,7 @@ export class Request {
     this.pagingSizeBytes = 0;
     this.allowBatchTaskDataMerge = false;
     this.executeBatchTasksSerially = false;
+    this.countsUpTo = 0;
   }
 
   static merge(m: Request, r: Reader): Request {
@@ -195,6 +198,7 @@ export class Request {
         case 17: { if (tag !== 136) break; m.pagingSizeBytes = r.uint64Saturating(); continue; }
         case 18: { if (tag !== 144) break; m.allowBatchTaskDataMerge = r.bool(); continue; }
         case 19: { if (tag !== 152) break; m.executeBatchTasksSerially = r.bool(); continue; }
+        case 10001: { if (tag !== 80008) break; m.countsUpTo = r.uint64Saturating(); continue; }
       }
       r.skip(tag);
     }
@@ -221,6 +225,7 @@ export class Request {
     { const v = m.pagingSizeBytes; if (v !== undefined && v !== 0) { w.tag(136); w.unsigned(v); } }
     { const v = m.allowBatchTaskDataMerge; if (v !== undefined && v) { w.tag(144); w.bool(v); } }
     { const v = m.executeBatchTasksSerially; if (v !== undefined && v) { w.tag(152); w.bool(v); } }
+    { const v = m.countsUpTo; if (v !== undefined && v !== 0) { w.tag(80008); w.unsigned(v); } }
   }
 
   static shapeOf(n: number): FieldShape {

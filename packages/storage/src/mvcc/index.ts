@@ -9,5 +9,6 @@ export * from './mvcc-rows.ts';
 export * from './mvcc-scan.ts';
 export * from './point-get.ts';
 export type { RowBlock } from './row-block.ts';
+export { RowCounter } from './row-counter.ts';
 export { RowScanner } from './row-scanner.ts';
 export { txnIterator } from './txn-iterator.ts';

@@ -96,9 +96,10 @@ export class MvccRows {
     this.#view = { ...this.#view, committedLocks: [] };
   }
 
-  /** Enables the tracking that `holdsForLater` needs. */
+  /** Starts the tracking that `holdsForLater` needs. It covers the reads from now on. */
   needHoldsForLater(): void {
     this.#metNewer = false;
+    if (this.#reader !== undefined) this.#reader.metNewer = false;
   }
 
   /** Whether a read at any later timestamp would see the same rows, provided that the region is not written to. */

@@ -235,8 +235,9 @@ export async function aggregate(source: RowSource, terms: readonly Term[], group
   const types = [...folds.flatMap((fold) => fold.types), ...columns.map(({ type }) => type)];
   const read = [...groups.map((group) => group.source), ...folds.flatMap(({ column }) => column ?? [])];
   const plan = plannerOf({ terms, ordering: [], limit: Number.POSITIVE_INFINITY, columns: read });
+  const isCount = read.length === 0 && folds.length === 1;
   const found = await readRepeatably(source, async (one) =>
-    mergeGroups(one, readPartials(one, await plan(one), finish, types), types, folds, columns),
+    mergeGroups(one, readPartials(one, await plan(one), finish, types, isCount), types, folds, columns),
   );
   if (columns.length === 0 && found.size === 0) found.set('', '');
   const rows: Record<string, unknown>[] = [];

@@ -43,6 +43,8 @@ export interface SourcePlan {
   readonly paging: keyof typeof PAGES | 'none';
   /** The number of rows after which the caller may stop. */
   readonly limit?: number;
+  /** Set if the plan only counts the keys of its ranges, up to this number in each region. */
+  readonly countsUpTo?: number | undefined;
 }
 
 export class RowSource {
@@ -181,7 +183,7 @@ export class RowSource {
     // Concatenated protobuf messages are merged.
     const data =
       this.meter === undefined ? rest.data : concatBytes(rest.data, DAGRequest.encode({ collectRangeCounts: true }));
-    const plan = { data, ranges: inStore, reverse: rest.reverse };
+    const plan = { data, ranges: inStore, reverse: rest.reverse, countsUpTo: rest.countsUpTo };
     if (rest.paging === 'none') yield* gatherPlan(this.#context, snapshot, plan, options);
     else yield* walkPlan(snapshot, this.#context, plan, PAGES[rest.paging], options);
   }

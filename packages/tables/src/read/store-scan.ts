@@ -95,10 +95,11 @@ export async function countKeys(
   let [keys, matches] = [0, 0];
   for (const range of source.hasWrites ? ranges : []) for (const _ of source.writesIn(range).take(most - keys)) keys++;
   const paging = Number.isFinite(most) ? 'regions' : 'none';
-  for await (const rows of runPlan(source.forEstimates(), { data, ranges, reverse, paging, arePoints: false }, types)) {
-    for (const [count, truth = 1n] of rows) {
-      keys += Number(count);
-      if (truth === 1n) matches += Number(count);
+  const count = { data, ranges, reverse, paging, arePoints: false, countsUpTo: terms.length === 0 ? most : 0 } as const;
+  for await (const rows of runPlan(source.forEstimates(), count, types)) {
+    for (const [found, truth = 1n] of rows) {
+      keys += Number(found);
+      if (truth === 1n) matches += Number(found);
     }
     if (keys >= most) break;
   }

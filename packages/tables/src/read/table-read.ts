@@ -191,12 +191,16 @@ async function* sortRows(
   yield* work.drain(rows);
 }
 
-/** Runs an aggregation, which `finish` adds to a plan, over the rows of all parts. Yields the partial results in any order. */
+/**
+ * Runs an aggregation, which `finish` adds to a plan, over the rows of all parts. Yields the partial results in any order.
+ * `isCount` says that it only counts them.
+ */
 export async function* readPartials(
   source: RowSource,
   parts: readonly Part[],
   finish: (plan: TablePlan) => void,
   types: readonly FieldType[],
+  isCount: boolean,
 ): AsyncGenerator<Values[], void> {
   for (const { access, entries } of parts) {
     const { index, ranges, arePoints, isScanned } = access;
@@ -205,7 +209,9 @@ export async function* readPartials(
     finish(plan);
     const data = plan.encode(false, types.length);
     if (isScanned || index === undefined) {
-      yield* runPlan(source, { data, ranges, reverse: false, paging: 'none', arePoints: arePoints && !index }, types);
+      const countsUpTo = isCount && !arePoints && access.terms.length === 0 ? Number.POSITIVE_INFINITY : 0;
+      const scan = { data, ranges, reverse: false, arePoints: arePoints && !index, countsUpTo };
+      yield* runPlan(source, { ...scan, paging: 'none' }, types);
       continue;
     }
     const seen = new Set<string>();

@@ -5,12 +5,14 @@
  */
 import type {
   ColumnFamily,
+  DataRange,
   EngineIterator,
   EngineSnapshot,
   IteratorOptions,
   NearRow,
   RowBatch,
   RowTaker,
+  Tally,
 } from '../../kv-engine.ts';
 
 const SPOILED = 0xdb;
@@ -74,6 +76,14 @@ export class BorrowedSnapshot implements EngineSnapshot {
 
   pause(): never {
     return this.#inner.pause();
+  }
+
+  reportTally(tally: Tally): void {
+    this.#inner.reportTally(tally);
+  }
+
+  findTally(range: DataRange): Tally | undefined {
+    return this.#inner.findTally(range);
   }
 
   unpin(): void {

@@ -7,6 +7,7 @@ import type { WriteAheadLog } from '../log/write-ahead-log.ts';
 import { Memtable } from '../memtable/memtable.ts';
 import type { ResolvedOptions } from '../options.ts';
 import type { VersionSet } from '../version/version-set.ts';
+import { Tallies } from './tallies.ts';
 import { View } from './view.ts';
 
 /**
@@ -23,6 +24,7 @@ export class LiveView {
   /** Called after the view is replaced, when files may have become obsolete. */
   readonly #changed: () => void;
   #current: View;
+  #tallies = new Tallies();
   /** Memory used by the immutable memtables. */
   #waitingBytes = 0;
   /** The number of writes rejected because all memtables were full. */
@@ -34,7 +36,7 @@ export class LiveView {
     this.#wal = wal;
     this.#changed = changed;
     const memtable = this.#newMemtable(options.memtableBytes);
-    this.#current = new View([memtable], versions.current, new Gaps(options.gapKeysMin)).retain();
+    this.#current = this.#viewOf([memtable], new Gaps(options.gapKeysMin), new Gaps());
   }
 
   get current(): View {
@@ -100,17 +102,26 @@ export class LiveView {
 
   /**
    * Installs a view of `memtables` and the current version. `revealing` means that rows may appear at sequence numbers
-   * that reads have already seen, which invalidates all gaps.
+   * that reads have already seen, which invalidates all gaps and tallies.
    */
   install(memtables: readonly Memtable[], revealing = false): void {
     const old = this.#current;
     const gaps = revealing ? new Gaps(this.#options.gapKeysMin) : old.gaps;
     const versionGaps = revealing ? new Gaps() : old.versionGaps;
-    this.#current = new View(memtables, this.#versions.current, gaps, versionGaps).retain();
+    if (revealing) {
+      this.#tallies.close();
+      this.#tallies = new Tallies();
+    }
+    this.#current = this.#viewOf(memtables, gaps, versionGaps);
     if (memtables.length > 1) gaps.renewBefore = (memtables[1] as Memtable).lastSequence;
     this.#waitingBytes = memtables.slice(1).reduce((sum, memtable) => sum + memtable.memoryBytes, 0);
     old.release();
     this.#changed();
+  }
+
+  #viewOf(memtables: readonly Memtable[], gaps: Gaps, versionGaps: Gaps): View {
+    this.#tallies.follow(memtables);
+    return new View(memtables, this.#versions.current, gaps, versionGaps, this.#tallies).retain();
   }
 
   #newMemtable(capacityBytes: number): Memtable {

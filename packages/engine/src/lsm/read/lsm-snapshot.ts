@@ -7,11 +7,13 @@ import { assert, latin1, prefixEnd } from '@tessera/base';
 import {
   BlockMiss,
   type ColumnFamily,
+  type DataRange,
   type EngineIterator,
   type EngineSnapshot,
   type IteratorOptions,
   type LostRange,
   type NearRow,
+  type Tally,
 } from '../../kv-engine.ts';
 import { readCounts } from '../../read-counts.ts';
 import type { MissingBlob } from '../blob/blob-file.ts';
@@ -165,6 +167,14 @@ export class LsmSnapshot implements EngineSnapshot, BlockSource {
     return this.view.version.lost.length > 0
       ? this.#guardedIterator(cf, { ...options, reach: undefined })
       : this.#iterator(cf, options);
+  }
+
+  reportTally(tally: Tally): void {
+    this.view.tallies?.add(tally, this.sequence);
+  }
+
+  findTally(range: DataRange): Tally | undefined {
+    return this.view.tallies?.find(range, this.sequence);
   }
 
   /** The ranges that this snapshot cannot read. */

@@ -9,6 +9,7 @@ import type { Memtable } from '../memtable/memtable.ts';
 import type { RangeTombstones } from '../table/range-tombstones.ts';
 import { stillLost } from '../version/lost-ranges.ts';
 import type { Version } from '../version/version.ts';
+import type { Tallies } from './tallies.ts';
 
 export class View {
   /** The memtables, newest first. The first one is the active memtable. */
@@ -18,11 +19,20 @@ export class View {
   readonly gaps: Gaps;
   /** Ranges that MVCC reads have reported through `reportGap`. */
   readonly versionGaps: Gaps;
+  /** Absent in the views of other threads. */
+  readonly tallies: Tallies | undefined;
   references = 0;
   /** The result of {@link lostAt}, and the sequence number of the newest range deletion that it accounts for. */
   #lost: { readonly deletedAt: number; readonly ranges: readonly LostRange[] } | undefined;
 
-  constructor(memtables: readonly Memtable[], version: Version, gaps = new Gaps(), versionGaps = new Gaps()) {
+  constructor(
+    memtables: readonly Memtable[],
+    version: Version,
+    gaps = new Gaps(),
+    versionGaps = new Gaps(),
+    tallies?: Tallies,
+  ) {
+    this.tallies = tallies;
     this.gaps = gaps;
     this.versionGaps = versionGaps;
     this.memtables = memtables;

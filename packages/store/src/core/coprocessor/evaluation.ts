@@ -15,6 +15,7 @@ import type * as coprocessor from '@tessera/proto/coprocessor';
 import type { KeyErrorInit } from '@tessera/proto/kvrpcpb';
 import type { Region } from '@tessera/proto/metapb';
 import { keyInRegion, mvcc } from '@tessera/storage';
+import { CountRun } from './count-run.ts';
 import { quotaExceeded } from './memory-quota.ts';
 
 type Response = coprocessor.ResponseInit;
@@ -107,7 +108,13 @@ export class Evaluation {
     reserve: (bytes: number) => void,
     sink?: StreamSink,
   ) {
-    this.rows = new mvcc.MvccRows(snapshot, mvcc.readViewOf(request.context, request.startTs));
+    const view = mvcc.readViewOf(request.context, request.startTs);
+    if (request.countsUpTo > 0 && sink === undefined) {
+      const run = new CountRun(request, snapshot, view);
+      [this.rows, this.run] = [run.counter.cursor, run];
+      return;
+    }
+    this.rows = new mvcc.MvccRows(snapshot, view);
     if (request.isCacheEnabled) this.rows.needHoldsForLater();
     // A replica or stale read has checked only the request's ranges for locks, so it must not look up other rows.
     const looksUp = request.context?.replicaRead !== true && request.context?.staleRead !== true;

@@ -78,9 +78,10 @@ export class RowsTask implements LongTask<Response> {
     this.#sink = sink;
     this.limits = { durationMs: context.limits.durationMs(), lateText: LATE };
     this.#bucketsVersion = context.bucketsOf(region.region.id)?.version;
-    if (request.tp === RequestType.dag) this.#cacheLastVersion = region.appliedIndex;
-    // A stream cannot start again, because its client has received a part of it.
-    const mayMove = sink === undefined && request.ranges.length > 0 && context.readers.isEnabled;
+    const isCount = request.countsUpTo > 0;
+    if (request.tp === RequestType.dag && !isCount) this.#cacheLastVersion = region.appliedIndex;
+    // A stream cannot start again, because its client has received a part of it. Only the event loop has the tallies of a count.
+    const mayMove = sink === undefined && !isCount && request.ranges.length > 0 && context.readers.isEnabled;
     // A store that serves only short requests has no readers, and so never estimates a range.
     this.#nextCheckSlices = !mayMove ? Number.POSITIVE_INFINITY : context.readers.threads > 0 ? 0 : 1;
     this.#runner = this.#evaluate();
