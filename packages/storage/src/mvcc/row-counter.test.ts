@@ -129,9 +129,9 @@ class History {
 
 test('count: a repeated count reads only the pieces that have changed, also after a flush and a compaction', async () => {
   const history = await History.open();
-  const read = async (): Promise<number> => {
+  const read = async (ts = history.ts): Promise<number> => {
     using snapshot = history.engine.snapshot();
-    const question = { ts: history.ts, ranges: [[0, KEYS]] as const, most: Infinity, measures: true };
+    const question = { ts, ranges: [[0, KEYS]] as const, most: Infinity, measures: true };
     assert.deepEqual(await history.count(snapshot, question), expected(history, question));
     return history.read;
   };
@@ -142,6 +142,7 @@ test('count: a repeated count reads only the pieces that have changed, also afte
   history.change(10, 11, undefined);
   await history.engine.compactRange(CF.write);
   assert.deepEqual([await read(), await read()], [1024, 0]);
+  assert.deepEqual([await read(history.ts - 1n), await read()], [1024, 0]);
   await history.engine.close();
 });
 
