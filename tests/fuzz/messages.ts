@@ -8,6 +8,7 @@ import { Writer } from '@tessera/proto';
 import protobuf from 'protobufjs';
 import { loadProtos } from '../../tools/gen-proto/main.ts';
 import { u64Policy } from '../../tools/gen-proto/u64-policy.ts';
+import { unsupportedFeature } from '../../tools/gen-proto/unsupported.ts';
 import type { FuzzCluster } from './cluster.ts';
 
 export const { root: PROTOS } = loadProtos();
@@ -95,6 +96,8 @@ export class MessageGenerator {
 
   #count(field: protobuf.Field, depth: number, isWild: boolean): number {
     const { random } = this;
+    // The decoder would reject the request before any handler sees it.
+    if (!isWild && unsupportedFeature(field) !== undefined) return 0;
     if (field.resolvedType instanceof protobuf.Type && depth >= DEPTH_MAX) return 0;
     if (field.partOf !== null || (!isWild && /^(header|context|cluster_id)$/.test(field.name))) return 1;
     const isFlag = field.type === 'bool';

@@ -39,7 +39,23 @@ function caseOf(plan: FieldPlan, statements: readonly string[]): string {
   return joined([`case ${plan.number}:`, '{', guard, ...statements, 'continue;', '}'], '        ');
 }
 
+/** Go encoders write a flag that is false, so only a true one is rejected. */
+function emitRejection(plan: FieldPlan, out: string[]): void {
+  const reject = `throw new UnsupportedFieldError('${plan.fullName}', '${plan.unsupported}');`;
+  const { element, shape } = plan;
+  if (element.kind === 'scalar' && shape !== 'repeated') {
+    out.push(caseOf(plan, [`if (${element.scalar.isSet(element.scalar.read)}) ${reject}`]));
+    return;
+  }
+  const tags = [...new Set([tagOf(plan, wireTypeOf(plan)), tagOf(plan, 2)])];
+  out.push(`        case ${plan.number}: if (${tags.map((tag) => `tag === ${tag}`).join(' || ')}) ${reject} break;`);
+}
+
 function emitOneofCase(oneof: string, plan: FieldPlan, pkg: string, out: string[]): void {
+  if (plan.unsupported !== undefined) {
+    emitRejection(plan, out);
+    return;
+  }
   if (plan.element.kind === 'scalar') {
     out.push(caseOf(plan, [`m.${oneof} = { kind: '${plan.name}', value: ${plan.element.scalar.read} };`]));
     return;
@@ -56,7 +72,8 @@ function emitOneofCase(oneof: string, plan: FieldPlan, pkg: string, out: string[
 
 function emitCase(plan: FieldPlan, pkg: string, out: string[]): void {
   const target = `m.${plan.name}`;
-  if (plan.shape === 'map') emitMapCase(plan, pkg, out);
+  if (plan.unsupported !== undefined) emitRejection(plan, out);
+  else if (plan.shape === 'map') emitMapCase(plan, pkg, out);
   else if (plan.element.kind === 'message') {
     const type = typeReference(plan.element.target, pkg);
     const statements =

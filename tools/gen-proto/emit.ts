@@ -34,6 +34,7 @@ export function emitFile(
     'type FieldShape',
     'Reader',
     'RecentMessages',
+    'UnsupportedFieldError',
     'type Writer',
   ].filter((name) => uses(name.replace('type ', '')));
   const head = [

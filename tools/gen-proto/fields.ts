@@ -1,6 +1,7 @@
 /** The TypeScript type of a message field, and the statements that read and write it. */
 import protobuf from 'protobufjs';
 import { u64Policy } from './u64-policy.ts';
+import { unsupportedFeature } from './unsupported.ts';
 
 /** The code fragments for a scalar type. */
 export interface Scalar {
@@ -95,6 +96,9 @@ export interface FieldPlan {
   /** proto2 required: written even at its zero value. */
   readonly required: boolean;
   readonly deprecated: boolean;
+  readonly fullName: string;
+  /** The missing feature for which the decoder rejects the field, if any. */
+  readonly unsupported: string | undefined;
 }
 
 /** `region_id` to `regionId`; `ID`, `TTL` to `id`, `ttl`; `KeyRange` to `keyRange`. */
@@ -139,5 +143,7 @@ export function planField(field: protobuf.Field): FieldPlan {
     packed: field.repeated && field.packed,
     required: field.required,
     deprecated: field.options?.['deprecated'] === true,
+    fullName,
+    unsupported: unsupportedFeature(field),
   };
 }

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Prng } from '@tessera/base';
-import { DecodeError } from '@tessera/proto';
+import { DecodeError, UnsupportedFieldError } from '@tessera/proto';
 import protobuf from 'protobufjs';
 import { randomMessage, randomValue } from './testing/random-message.ts';
 import {
@@ -19,6 +19,7 @@ import {
   toPeer,
   toPeerValue,
 } from './testing/schema.ts';
+import { UNSUPPORTED_FIELDS, unsupportedFeature } from './unsupported.ts';
 
 const PAIRS = await loadPairs();
 for (const pair of PAIRS) pair.type.setup();
@@ -91,6 +92,7 @@ test('decoding: numbers are read packed, one by one, and mixed', () => {
 });
 
 function isNumberList(field: protobuf.Field): boolean {
+  if (unsupportedFeature(field) !== undefined) return false;
   return field.repeated && !isMessage(field) && field.type !== 'string' && field.type !== 'bytes';
 }
 
@@ -120,6 +122,28 @@ test('decoding: unknown fields of every kind are skipped', () => {
     const bytes = peerBytes(pair, randomMessage(pair.type, randomFor(pair, 4)));
     const wrapped = Buffer.concat([unknown, bytes, unknown]);
     assert.deepEqual(decodeOurs(pair, wrapped), decodeOurs(pair, bytes), pair.name);
+  }
+});
+
+test('decoding: every unsupported field is rejected by name, unless it is a flag that is false', () => {
+  for (const name of Object.values(UNSUPPORTED_FIELDS).flat()) {
+    const pair = PAIRS.find((one) => one.name === name.slice(0, name.lastIndexOf('.')));
+    const field = pair?.type.fields[name.slice(name.lastIndexOf('.') + 1)];
+    assert.ok(pair !== undefined && field !== undefined, `${name} is not a field of a generated message`);
+    const value = field.type === 'bool' ? true : randomValue(field, randomFor(pair, 7), 0);
+    assert.throws(
+      () => decodeOurs(pair, peerBytes(pair, { [field.name]: field.repeated ? [value] : value })),
+      (error) => error instanceof UnsupportedFieldError && error.message.includes(name),
+      name,
+    );
+    if (field.type === 'bool')
+      decodeOurs(
+        pair,
+        new protobuf.Writer()
+          .uint32(field.id * 8)
+          .bool(false)
+          .finish(),
+      );
   }
 });
 

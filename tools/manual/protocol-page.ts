@@ -1,5 +1,6 @@
 /** Generates the protocol coverage page by comparing the servers' registered methods with the protocol files. */
 import { RecoverData } from '@tessera/proto/recover_data';
+import { UNSUPPORTED_FIELDS } from '../gen-proto/unsupported.ts';
 import { filesMatching, readText } from '../house.ts';
 import { code, table, wrapped } from './markdown.ts';
 import type { ServerInfo } from './servers.ts';
@@ -99,6 +100,19 @@ Within BatchCommands, it returns an error in the command's own response type, so
 ${table(['Service', 'Purpose', 'Served by', 'Methods'], rows)}
 
 ${details.join('\n')}
+## Unsupported fields
+
+These request fields would change the result, so a request that sets one fails with an error that names it. A call gets the status
+INVALID_ARGUMENT, a command in BatchCommands gets an error in its own response, and a plan gets \`other_error\`.
+
+${table(
+  ['Feature', 'Fields'],
+  Object.entries(UNSUPPORTED_FIELDS).map(([feature, names]) => [feature, names.map(code).join(', ')]),
+)}
+
+Hints are ignored, such as \`is_async\` of ResolveLock, \`allow_batch_task_data_merge\`, \`execute_batch_tasks_serially\` and \`ndv_rate\`.
+So is a field that is newer than Tessera's copy of the protocol.
+
 ## HTTP API of the placement driver
 
 PD serves its HTTP API on the same port as gRPC.

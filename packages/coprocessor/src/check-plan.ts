@@ -5,7 +5,7 @@
 
 import { QueryError } from '@tessera/datum/eval-error';
 import { checkLimit, Limits } from '@tessera/datum/limits';
-import { checkBudget, type Shaped } from '@tessera/proto';
+import { checkBudget, type Shaped, UnsupportedFieldError } from '@tessera/proto';
 import type * as tipb from '@tessera/proto/tipb';
 
 /** Throws {@link QueryError} if `data` is not a valid message.  */
@@ -15,6 +15,7 @@ export function decodeMessage<T>(type: Shaped & { decode(data: Uint8Array): T },
     checkBudget(type, data, Limits.planElements);
     return type.decode(data);
   } catch (error) {
+    if (error instanceof UnsupportedFieldError) throw new QueryError(error.message);
     throw new QueryError(`cannot decode ${data.length} bytes as ${type.typeName}: ${(error as Error).message}`);
   }
 }

@@ -54,6 +54,21 @@ test('S3: an upload has a checksum, the session token and a strictly encoded pat
   assert.deepEqual(seen, ['/b/copy%281%29/a', md5(utf8('one two')).toString('base64'), 'HIDDEN2']);
 });
 
+test('S3: small and multipart uploads have the SSE-KMS encryption context', async (t) => {
+  const seen: unknown[] = [];
+  const { url, env } = await mock(t, ({ url: path = '', headers }, response) => {
+    if (!path.includes('uploadId')) seen.push(headers['x-amz-server-side-encryption-context']);
+    response.setHeader('etag', 'e').end('<Result><UploadId>u</UploadId></Result>');
+  });
+  const json = '{"team":"büro"}';
+  const storage = openStorage(env, storageOf(`${url}&sse=aws:kms&sse-kms-encryption-context=${json}`));
+  await storage.write('small', utf8('x'));
+  await storage.write('large', new Uint8Array(PART_BYTES + 1));
+  assert.deepEqual(seen, Array(2).fill(Buffer.from(json).toString('base64')));
+  for (const invalid of ['team', '[]', 'null', '{"team":1}'])
+    assert.throws(() => storageOf(`${url}&sse-kms-encryption-context=${invalid}`), /must be a JSON object of strings/);
+});
+
 test('S3: timeouts, corrupted uploads, resets and two minutes of SlowDown are retried', async (t) => {
   const faults = ['RequestTimeout', 'BadDigest', 'reset'];
   const { storage, pauses } = await mock(t, (_request, response) => {

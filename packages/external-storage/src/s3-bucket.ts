@@ -117,13 +117,14 @@ export class S3Bucket implements Bucket {
   }
 
   async #upload(send: Send, key: string, bytes: Buffer): Promise<void> {
-    const { bucket, storageClass, sse, sseKmsKeyId, acl } = this.#s3;
+    const { bucket, storageClass, sse, sseKmsKeyId, sseKmsEncryptionContext, acl } = this.#s3;
     const target = { Bucket: bucket, Key: key };
     const object = {
       ...target,
       StorageClass: (storageClass || undefined) as StorageClass | undefined,
       ServerSideEncryption: (sse || undefined) as ServerSideEncryption | undefined,
       SSEKMSKeyId: sseKmsKeyId || undefined,
+      SSEKMSEncryptionContext: sseKmsEncryptionContext || undefined,
       ACL: (acl || undefined) as ObjectCannedACL | undefined,
     };
     if (bytes.length <= PART_BYTES) {

@@ -27,7 +27,7 @@ const KINDS = new Map<string, CloudBackend['kind']>([
 
 const PARAMETERS = {
   s3: `endpoint region access-key secret-access-key session-token profile role-arn external-id force-path-style provider
-    storage-class acl sse sse-kms-key-id`.split(/\s+/),
+    storage-class acl sse sse-kms-key-id sse-kms-encryption-context`.split(/\s+/),
   gcs: ['endpoint', 'credentials-file', 'storage-class', 'predefined-acl'],
   azureBlobStorage: 'endpoint account-name account-key sas-token access-tier encryption-scope encryption-key'.split(
     ' ',
@@ -131,7 +131,24 @@ function s3Fields(given: Variables, variables: Variables) {
     acl: given['acl'],
     sse: given['sse'],
     sseKmsKeyId: given['sse-kms-key-id'],
+    sseKmsEncryptionContext: encodeEncryptionContext(given['sse-kms-encryption-context']),
   };
+}
+
+/** The URL has the context as JSON. The protocol and S3 take it in Base64. */
+function encodeEncryptionContext(json: string | undefined): string | undefined {
+  if (!json) return undefined;
+  let context: unknown;
+  try {
+    context = JSON.parse(json);
+  } catch {
+    // The check below rejects it.
+  }
+  const isObject = typeof context === 'object' && context !== null && !Array.isArray(context);
+  if (!isObject || Object.values(context as object).some((value) => typeof value !== 'string')) {
+    throw new StorageError('Invalid', 'sse-kms-encryption-context in the s3:// URL must be a JSON object of strings');
+  }
+  return Buffer.from(json).toString('base64');
 }
 
 function azureFields(given: Variables, variables: Variables) {

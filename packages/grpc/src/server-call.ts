@@ -9,7 +9,7 @@
 
 import { assert, describeError, isError, type Logger, probe } from '@tessera/base';
 import { type MemoryAccount, type MemoryShare, Reservation, type Tasks, type WorkClass } from '@tessera/env';
-import { BudgetError, checkBudget, DecodeError, ElementCount } from '@tessera/proto';
+import { BudgetError, checkBudget, DecodeError, ElementCount, UnsupportedFieldError } from '@tessera/proto';
 import type { Connection } from './connection.ts';
 import { ACCEPTED_ENCODINGS, ENCODING_FIELDS } from './gzip.ts';
 import type { HeaderList } from './header-list.ts';
@@ -529,6 +529,8 @@ export class ServerStream extends Stream implements ServerCall, AdmittedStream {
     const log = this.#server.requestLog;
     if (error instanceof BudgetError) {
       this.onReceiveFault(new GrpcError(Status.RESOURCE_EXHAUSTED, error.message));
+    } else if (error instanceof UnsupportedFieldError) {
+      this.onReceiveFault(new GrpcError(Status.INVALID_ARGUMENT, error.message));
     } else if (error instanceof DecodeError) {
       log.warn?.('malformed request', { path: this.path, peer: this.peerAddress, error: error.message });
       this.#stop(new GrpcError(Status.INTERNAL, `malformed request: ${error.message}`), ErrorCode.CANCEL);

@@ -1,6 +1,7 @@
 /** For tests: random messages in canonical form, biased towards the edges of every type. */
 import type { Prng } from '@tessera/base';
 import protobuf from 'protobufjs';
+import { unsupportedFeature } from '../unsupported.ts';
 import { type Canonical, type CanonicalValue, fieldInfo, is64, isMessage } from './schema.ts';
 
 const TEXTS = ['', 'default', 'write', 'lock', 'external_RawKV', 'ключ', '键', '🧱 brick', 'a'.repeat(200), '\u0000'];
@@ -28,6 +29,7 @@ export function randomMessage(type: protobuf.Type, random: Prng, depth = 0): Can
   // Deeper messages get fewer fields, so that recursive types such as executors terminate.
   const density = depth === 0 ? 0.7 : depth === 1 ? 0.4 : 0.15;
   for (const field of type.fieldsArray) {
+    if (unsupportedFeature(field) !== undefined) continue;
     if (!field.required && !random.chance(density)) continue;
     if (field.partOf !== null) {
       if (oneofs.has(field.partOf)) continue;

@@ -1811,6 +1811,7 @@ export interface S3Init {
   readonly sessionToken?: string | undefined;
   readonly provider?: string | undefined;
   readonly profile?: string | undefined;
+  readonly sseKmsEncryptionContext?: string | undefined;
 }
 
 export class S3 {
@@ -1832,6 +1833,7 @@ export class S3 {
   declare sessionToken: string;
   declare provider: string;
   declare profile: string;
+  declare sseKmsEncryptionContext: string;
 
   constructor() {
     this.endpoint = '';
@@ -1851,6 +1853,7 @@ export class S3 {
     this.sessionToken = '';
     this.provider = '';
     this.profile = '';
+    this.sseKmsEncryptionContext = '';
   }
 
   static merge(m: S3, r: Reader): S3 {
@@ -1874,6 +1877,7 @@ export class S3 {
         case 15: { if (tag !== 122) break; m.sessionToken = r.string(); continue; }
         case 16: { if (tag !== 130) break; m.provider = r.string(); continue; }
         case 17: { if (tag !== 138) break; m.profile = r.string(); continue; }
+        case 18: { if (tag !== 146) break; m.sseKmsEncryptionContext = r.string(); continue; }
       }
       r.skip(tag);
     }
@@ -1898,6 +1902,7 @@ export class S3 {
     { const v = m.sessionToken; if (v !== undefined && v !== '') { w.tag(122); w.string(v); } }
     { const v = m.provider; if (v !== undefined && v !== '') { w.tag(130); w.string(v); } }
     { const v = m.profile; if (v !== undefined && v !== '') { w.tag(138); w.string(v); } }
+    { const v = m.sseKmsEncryptionContext; if (v !== undefined && v !== '') { w.tag(146); w.string(v); } }
   }
 
   static shapeOf(): FieldShape { return undefined; }

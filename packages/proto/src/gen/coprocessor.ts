@@ -1,6 +1,6 @@
 // Generated from proto/coprocessor.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, UnsupportedFieldError, type Writer } from '../runtime/index.ts';
 import * as errorpb from './errorpb.ts';
 import * as kvrpcpb from './kvrpcpb.ts';
 import * as metapb from './metapb.ts';
@@ -192,8 +192,8 @@ export class Request {
         case 11: { if (tag !== 90) break; const outer = r.enter(); if (m.tasks === EMPTY_LIST) m.tasks = []; (m.tasks as StoreBatchTask[]).push(StoreBatchTask.merge(new StoreBatchTask(), r)); r.leave(outer); continue; }
         case 12: { if (tag !== 96) break; m.connectionId = r.uint64Big(); continue; }
         case 13: { if (tag !== 106) break; m.connectionAlias = r.string(); continue; }
-        case 14: { if (tag !== 114) break; const outer = r.enter(); if (m.tableShardInfos === EMPTY_LIST) m.tableShardInfos = []; (m.tableShardInfos as TableShardInfos[]).push(TableShardInfos.merge(new TableShardInfos(), r)); r.leave(outer); continue; }
-        case 15: { if (tag !== 122) break; const outer = r.enter(); if (m.versionedRanges === EMPTY_LIST) m.versionedRanges = []; (m.versionedRanges as VersionedKeyRange[]).push(VersionedKeyRange.merge(new VersionedKeyRange(), r)); r.leave(outer); continue; }
+        case 14: if (tag === 114) throw new UnsupportedFieldError('coprocessor.Request.table_shard_infos', 'full-text and vector indexes'); break;
+        case 15: if (tag === 122) throw new UnsupportedFieldError('coprocessor.Request.versioned_ranges', 'full-text and vector indexes'); break;
         case 16: { if (tag !== 128) break; m.maxKeysRead = r.uint64Saturating(); continue; }
         case 17: { if (tag !== 136) break; m.pagingSizeBytes = r.uint64Saturating(); continue; }
         case 18: { if (tag !== 144) break; m.allowBatchTaskDataMerge = r.bool(); continue; }
@@ -513,7 +513,7 @@ export class StoreBatchTask {
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.peer = metapb.Peer.merge(m.peer ?? new metapb.Peer(), r); r.leave(outer); continue; }
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.ranges === EMPTY_LIST) m.ranges = []; (m.ranges as KeyRange[]).push(KeyRange.merge(new KeyRange(), r)); r.leave(outer); continue; }
         case 5: { if (tag !== 40) break; m.taskId = r.uint64(); continue; }
-        case 6: { if (tag !== 50) break; const outer = r.enter(); if (m.versionedRanges === EMPTY_LIST) m.versionedRanges = []; (m.versionedRanges as VersionedKeyRange[]).push(VersionedKeyRange.merge(new VersionedKeyRange(), r)); r.leave(outer); continue; }
+        case 6: if (tag === 50) throw new UnsupportedFieldError('coprocessor.StoreBatchTask.versioned_ranges', 'full-text and vector indexes'); break;
         case 7: { if (tag !== 56) break; m.bucketsVersion = r.uint64Saturating(); continue; }
       }
       r.skip(tag);

@@ -1,6 +1,6 @@
 // Generated from proto/import_sstpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, EMPTY_MAP, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, EMPTY_MAP, encodeWith, type FieldShape, Reader, UnsupportedFieldError, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as backup from './backup.ts';
 import * as encryptionpb from './encryptionpb.ts';
@@ -887,7 +887,7 @@ export class DownloadRequest {
         case 2: { if (tag !== 18) break; const outer = r.enter(); m.sst = SSTMeta.merge(m.sst ?? new SSTMeta(), r); r.leave(outer); continue; }
         case 9: { if (tag !== 74) break; m.name = r.string(); continue; }
         case 13: { if (tag !== 106) break; const outer = r.enter(); m.rewriteRule = RewriteRule.merge(m.rewriteRule ?? new RewriteRule(), r); r.leave(outer); continue; }
-        case 20: { if (tag !== 162) break; const outer = r.enter(); if (m.sortedRewriteRules === EMPTY_LIST) m.sortedRewriteRules = []; (m.sortedRewriteRules as RewriteRule[]).push(RewriteRule.merge(new RewriteRule(), r)); r.leave(outer); continue; }
+        case 20: if (tag === 162) throw new UnsupportedFieldError('import_sstpb.DownloadRequest.sorted_rewrite_rules', 'several rewrite rules in one download'); break;
         case 14: { if (tag !== 114) break; const outer = r.enter(); m.storageBackend = backup.StorageBackend.merge(m.storageBackend ?? new backup.StorageBackend(), r); r.leave(outer); continue; }
         case 17: { if (tag !== 138) break; m.storageCacheId = r.string(); continue; }
         case 15: { if (tag !== 120) break; m.isRawKv = r.bool(); continue; }

@@ -1,5 +1,5 @@
 // Generated from proto/keyspacepb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
-import { EMPTY_LIST, EMPTY_MAP, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, EMPTY_MAP, encodeWith, type FieldShape, Reader, UnsupportedFieldError, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as apipb from './apipb.ts';
 import * as pdpb from './pdpb.ts';
@@ -181,7 +181,7 @@ export class LoadKeyspaceRequest {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = pdpb.RequestHeader.merge(m.header ?? new pdpb.RequestHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 18) break; m.name = r.string(); continue; }
-        case 3: { if (tag !== 26) break; const outer = r.enter(); m.namespace = NamespaceRef.merge(m.namespace ?? new NamespaceRef(), r); r.leave(outer); continue; }
+        case 3: if (tag === 26) throw new UnsupportedFieldError('keyspacepb.LoadKeyspaceRequest.namespace', 'API V3'); break;
       }
       r.skip(tag);
     }
@@ -236,7 +236,7 @@ export class LoadKeyspaceByIDRequest {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = pdpb.RequestHeader.merge(m.header ?? new pdpb.RequestHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.keyspace = { kind: 'id', value: r.uint32() }; continue; }
-        case 3: { if (tag !== 26) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
+        case 3: if (tag === 26) throw new UnsupportedFieldError('keyspacepb.LoadKeyspaceByIDRequest.keyspace_identity', 'API V3'); break;
       }
       r.skip(tag);
     }
@@ -452,7 +452,7 @@ export class UpdateKeyspaceStateRequest {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = pdpb.RequestHeader.merge(m.header ?? new pdpb.RequestHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.keyspace = { kind: 'id', value: r.uint32() }; continue; }
-        case 4: { if (tag !== 34) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
+        case 4: if (tag === 34) throw new UnsupportedFieldError('keyspacepb.UpdateKeyspaceStateRequest.keyspace_identity', 'API V3'); break;
         case 3: { if (tag !== 24) break; m.state = r.int32(); continue; }
       }
       r.skip(tag);
@@ -573,9 +573,9 @@ export class GetAllKeyspacesRequest {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = pdpb.RequestHeader.merge(m.header ?? new pdpb.RequestHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.startKeyspace = { kind: 'startId', value: r.uint32() }; continue; }
-        case 5: { if (tag !== 42) break; const outer = r.enter(); const v = m.startKeyspace?.kind === 'startKeyspaceIdentity' ? m.startKeyspace.value : new apipb.KeyspaceIdentity(); m.startKeyspace = { kind: 'startKeyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
+        case 5: if (tag === 42) throw new UnsupportedFieldError('keyspacepb.GetAllKeyspacesRequest.start_keyspace_identity', 'API V3'); break;
         case 3: { if (tag !== 24) break; m.limit = r.uint32(); continue; }
-        case 4: { if (tag !== 34) break; const outer = r.enter(); m.namespace = NamespaceRef.merge(m.namespace ?? new NamespaceRef(), r); r.leave(outer); continue; }
+        case 4: if (tag === 34) throw new UnsupportedFieldError('keyspacepb.GetAllKeyspacesRequest.namespace', 'API V3'); break;
       }
       r.skip(tag);
     }

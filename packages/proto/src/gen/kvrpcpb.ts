@@ -1,6 +1,6 @@
 // Generated from proto/kvrpcpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, encodeWith, type FieldShape, Reader, RecentMessages, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, RecentMessages, UnsupportedFieldError, type Writer } from '../runtime/index.ts';
 import * as apipb from './apipb.ts';
 import * as deadlock from './deadlock.ts';
 import * as errorpb from './errorpb.ts';
@@ -513,15 +513,7 @@ export class PrewriteRequest {
         case 14: { if (tag !== 112) break; m.maxCommitTs = r.uint64Big(); continue; }
         case 15: { if (tag !== 120) break; m.assertionLevel = r.int32(); continue; }
         case 16: { if (tag !== 130) break; const outer = r.enter(); if (m.forUpdateTsConstraints === EMPTY_LIST) m.forUpdateTsConstraints = []; (m.forUpdateTsConstraints as PrewriteRequest_ForUpdateTSConstraint[]).push(PrewriteRequest_ForUpdateTSConstraint.merge(new PrewriteRequest_ForUpdateTSConstraint(), r)); r.leave(outer); continue; }
-        case 100: {
-          if (tag !== 800 && tag !== 802) break;
-          if (m.txnFileChunks === EMPTY_LIST) m.txnFileChunks = [];
-          if (tag === 800) { (m.txnFileChunks as bigint[]).push(r.uint64Big()); continue; }
-          const outer = r.enter();
-          while (r.position < r.limit) (m.txnFileChunks as bigint[]).push(r.uint64Big());
-          r.leave(outer);
-          continue;
-        }
+        case 100: if (tag === 800 || tag === 802) throw new UnsupportedFieldError('kvrpcpb.PrewriteRequest.txn_file_chunks', 'file-based transactions'); break;
         case 10001: { if (tag !== 80010) break; const outer = r.enter(); m.readCheck = ReadCheck.merge(m.readCheck ?? new ReadCheck(), r); r.leave(outer); continue; }
         case 10002: { if (tag !== 80016) break; m.fenceOwnerTs = r.uint64Big(); continue; }
       }
@@ -824,6 +816,7 @@ export interface PessimisticLockRequestInit {
   readonly checkExistence?: boolean | undefined;
   readonly lockOnlyIfExists?: boolean | undefined;
   readonly wakeUpMode?: PessimisticLockWakeUpMode | undefined;
+  readonly isSharedLockUpgrade?: boolean | undefined;
   readonly pageBytes?: number | undefined;
   readonly waitOnly?: boolean | undefined;
 }
@@ -845,6 +838,7 @@ export class PessimisticLockRequest {
   declare checkExistence: boolean;
   declare lockOnlyIfExists: boolean;
   declare wakeUpMode: PessimisticLockWakeUpMode;
+  declare isSharedLockUpgrade: boolean;
   declare pageBytes: number;
   declare waitOnly: boolean;
 
@@ -863,6 +857,7 @@ export class PessimisticLockRequest {
     this.checkExistence = false;
     this.lockOnlyIfExists = false;
     this.wakeUpMode = 0;
+    this.isSharedLockUpgrade = false;
     this.pageBytes = 0;
     this.waitOnly = false;
   }
@@ -885,6 +880,7 @@ export class PessimisticLockRequest {
         case 12: { if (tag !== 96) break; m.checkExistence = r.bool(); continue; }
         case 13: { if (tag !== 104) break; m.lockOnlyIfExists = r.bool(); continue; }
         case 14: { if (tag !== 112) break; m.wakeUpMode = r.int32(); continue; }
+        case 15: { if (tag !== 120) break; if (r.bool()) throw new UnsupportedFieldError('kvrpcpb.PessimisticLockRequest.is_shared_lock_upgrade', 'upgrades of shared locks'); continue; }
         case 10001: { if (tag !== 80008) break; m.pageBytes = r.uint32(); continue; }
         case 10002: { if (tag !== 80016) break; m.waitOnly = r.bool(); continue; }
       }
@@ -908,6 +904,7 @@ export class PessimisticLockRequest {
     { const v = m.checkExistence; if (v !== undefined && v) { w.tag(96); w.bool(v); } }
     { const v = m.lockOnlyIfExists; if (v !== undefined && v) { w.tag(104); w.bool(v); } }
     { const v = m.wakeUpMode; if (v !== undefined && v !== 0) { w.tag(112); w.signed(v); } }
+    { const v = m.isSharedLockUpgrade; if (v !== undefined && v) { w.tag(120); w.bool(v); } }
     { const v = m.pageBytes; if (v !== undefined && v !== 0) { w.tag(80008); w.unsigned(v); } }
     { const v = m.waitOnly; if (v !== undefined && v) { w.tag(80016); w.bool(v); } }
   }
@@ -1273,7 +1270,7 @@ export class TxnHeartBeatRequest {
         case 3: { if (tag !== 24) break; m.startVersion = r.uint64Big(); continue; }
         case 4: { if (tag !== 32) break; m.adviseLockTtl = r.uint64Saturating(); continue; }
         case 5: { if (tag !== 40) break; m.minCommitTs = r.uint64Big(); continue; }
-        case 100: { if (tag !== 800) break; m.isTxnFile = r.bool(); continue; }
+        case 100: { if (tag !== 800) break; if (r.bool()) throw new UnsupportedFieldError('kvrpcpb.TxnHeartBeatRequest.is_txn_file', 'file-based transactions'); continue; }
         case 10001: { if (tag !== 80008) break; m.expectsLock = r.bool(); continue; }
       }
       r.skip(tag);
@@ -1429,7 +1426,7 @@ export class CheckTxnStatusRequest {
         case 7: { if (tag !== 56) break; m.forceSyncCommit = r.bool(); continue; }
         case 8: { if (tag !== 64) break; m.resolvingPessimisticLock = r.bool(); continue; }
         case 9: { if (tag !== 72) break; m.verifyIsPrimary = r.bool(); continue; }
-        case 100: { if (tag !== 800) break; m.isTxnFile = r.bool(); continue; }
+        case 100: { if (tag !== 800) break; if (r.bool()) throw new UnsupportedFieldError('kvrpcpb.CheckTxnStatusRequest.is_txn_file', 'file-based transactions'); continue; }
       }
       r.skip(tag);
     }
@@ -1725,7 +1722,7 @@ export class CommitRequest {
         case 6: { if (tag !== 48) break; m.commitRole = r.int32(); continue; }
         case 7: { if (tag !== 58) break; m.primaryKey = r.bytes(); continue; }
         case 8: { if (tag !== 64) break; m.useAsyncCommit = r.bool(); continue; }
-        case 100: { if (tag !== 800) break; m.isTxnFile = r.bool(); continue; }
+        case 100: { if (tag !== 800) break; if (r.bool()) throw new UnsupportedFieldError('kvrpcpb.CommitRequest.is_txn_file', 'file-based transactions'); continue; }
       }
       r.skip(tag);
     }
@@ -2228,7 +2225,7 @@ export class BatchRollbackRequest {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.context = Context.merge(m.context ?? new Context(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.startVersion = r.uint64Big(); continue; }
         case 3: { if (tag !== 26) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
-        case 100: { if (tag !== 800) break; m.isTxnFile = r.bool(); continue; }
+        case 100: { if (tag !== 800) break; if (r.bool()) throw new UnsupportedFieldError('kvrpcpb.BatchRollbackRequest.is_txn_file', 'file-based transactions'); continue; }
       }
       r.skip(tag);
     }
@@ -2501,7 +2498,7 @@ export class ResolveLockRequest {
         case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.txnInfos === EMPTY_LIST) m.txnInfos = []; (m.txnInfos as TxnInfo[]).push(TxnInfo.merge(new TxnInfo(), r)); r.leave(outer); continue; }
         case 5: { if (tag !== 42) break; if (m.keys === EMPTY_LIST) m.keys = []; (m.keys as Uint8Array[]).push(r.bytes()); continue; }
         case 6: { if (tag !== 48) break; m.isAsync = r.bool(); continue; }
-        case 100: { if (tag !== 800) break; m.isTxnFile = r.bool(); continue; }
+        case 100: { if (tag !== 800) break; if (r.bool()) throw new UnsupportedFieldError('kvrpcpb.ResolveLockRequest.is_txn_file', 'file-based transactions'); continue; }
         case 10001: { if (tag !== 80010) break; if (m.onlyPrefixes === EMPTY_LIST) m.onlyPrefixes = []; (m.onlyPrefixes as Uint8Array[]).push(r.bytes()); continue; }
       }
       r.skip(tag);
@@ -5391,7 +5388,7 @@ export class Context {
         case 29: { if (tag !== 232) break; m.requestOrigin = r.int32(); continue; }
         case 31: { if (tag !== 250) break; m.keyspaceName = r.string(); continue; }
         case 32: { if (tag !== 256) break; m.keyspace = { kind: 'keyspaceId', value: r.uint32() }; continue; }
-        case 38: { if (tag !== 306) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
+        case 38: if (tag === 306) throw new UnsupportedFieldError('kvrpcpb.Context.keyspace_identity', 'API V3'); break;
         case 33: { if (tag !== 264) break; m.bucketsVersion = r.uint64Saturating(); continue; }
         case 34: { if (tag !== 274) break; const outer = r.enter(); m.sourceStmt = SourceStmt.merge(m.sourceStmt ?? new SourceStmt(), r); r.leave(outer); continue; }
         case 35: { if (tag !== 280) break; m.clusterId = r.uint64Big(); continue; }
@@ -7890,7 +7887,7 @@ export class TxnInfo {
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.txn = r.uint64Big(); continue; }
         case 2: { if (tag !== 16) break; m.status = r.uint64Big(); continue; }
-        case 100: { if (tag !== 800) break; m.isTxnFile = r.bool(); continue; }
+        case 100: { if (tag !== 800) break; if (r.bool()) throw new UnsupportedFieldError('kvrpcpb.TxnInfo.is_txn_file', 'file-based transactions'); continue; }
       }
       r.skip(tag);
     }

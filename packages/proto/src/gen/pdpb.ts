@@ -1,6 +1,6 @@
 // Generated from proto/pdpb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
 import { EMPTY_BYTES } from '@tessera/base';
-import { EMPTY_LIST, EMPTY_MAP, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, EMPTY_MAP, encodeWith, type FieldShape, Reader, UnsupportedFieldError, type Writer } from '../runtime/index.ts';
 import type { Service } from '../runtime/types.ts';
 import * as apipb from './apipb.ts';
 import * as eraftpb from './eraftpb.ts';
@@ -5842,7 +5842,7 @@ export class GetGCSafePointV2Request {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = RequestHeader.merge(m.header ?? new RequestHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.keyspace = { kind: 'keyspaceId', value: r.uint32() }; continue; }
-        case 3: { if (tag !== 26) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
+        case 3: if (tag === 26) throw new UnsupportedFieldError('pdpb.GetGCSafePointV2Request.keyspace_identity', 'API V3'); break;
       }
       r.skip(tag);
     }
@@ -6131,7 +6131,7 @@ export class UpdateGCSafePointV2Request {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = RequestHeader.merge(m.header ?? new RequestHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.keyspace = { kind: 'keyspaceId', value: r.uint32() }; continue; }
-        case 4: { if (tag !== 34) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
+        case 4: if (tag === 34) throw new UnsupportedFieldError('pdpb.UpdateGCSafePointV2Request.keyspace_identity', 'API V3'); break;
         case 3: { if (tag !== 24) break; m.safePoint = r.uint64Big(); continue; }
       }
       r.skip(tag);
@@ -6254,7 +6254,7 @@ export class UpdateServiceSafePointV2Request {
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.header = RequestHeader.merge(m.header ?? new RequestHeader(), r); r.leave(outer); continue; }
         case 2: { if (tag !== 16) break; m.keyspace = { kind: 'keyspaceId', value: r.uint32() }; continue; }
-        case 6: { if (tag !== 50) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
+        case 6: if (tag === 50) throw new UnsupportedFieldError('pdpb.UpdateServiceSafePointV2Request.keyspace_identity', 'API V3'); break;
         case 3: { if (tag !== 26) break; m.serviceId = r.bytes(); continue; }
         case 4: { if (tag !== 32) break; m.safePoint = r.uint64Big(); continue; }
         case 5: { if (tag !== 40) break; m.ttl = r.int64Big(); continue; }
@@ -6542,7 +6542,7 @@ export class KeyspaceScope {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 8) break; m.keyspace = { kind: 'keyspaceId', value: r.uint32() }; continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); const v = m.keyspace?.kind === 'keyspaceIdentity' ? m.keyspace.value : new apipb.KeyspaceIdentity(); m.keyspace = { kind: 'keyspaceIdentity', value: apipb.KeyspaceIdentity.merge(v, r) }; r.leave(outer); continue; }
+        case 2: if (tag === 18) throw new UnsupportedFieldError('pdpb.KeyspaceScope.keyspace_identity', 'API V3'); break;
       }
       r.skip(tag);
     }

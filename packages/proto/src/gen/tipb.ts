@@ -1,5 +1,5 @@
 // Generated from proto/tipb.proto by tools/gen-proto. Do not edit: change the .proto file and run npm run gen.
-import { EMPTY_LIST, encodeWith, type FieldShape, Reader, type Writer } from '../runtime/index.ts';
+import { EMPTY_LIST, encodeWith, type FieldShape, Reader, UnsupportedFieldError, type Writer } from '../runtime/index.ts';
 
 export const ExprType = {
   Null: 0,
@@ -1069,7 +1069,7 @@ export class Expr {
         case 6: { if (tag !== 48) break; m.rpnArgsLen = r.uint32(); continue; }
         case 4: { if (tag !== 32) break; m.sig = r.int32(); continue; }
         case 5: { if (tag !== 42) break; const outer = r.enter(); m.fieldType = FieldType.merge(m.fieldType ?? new FieldType(), r); r.leave(outer); continue; }
-        case 7: { if (tag !== 56) break; m.hasDistinct = r.bool(); continue; }
+        case 7: { if (tag !== 56) break; if (r.bool()) throw new UnsupportedFieldError('tipb.Expr.has_distinct', 'DISTINCT in aggregate functions'); continue; }
         case 8: { if (tag !== 66) break; const outer = r.enter(); if (m.orderBy === EMPTY_LIST) m.orderBy = []; (m.orderBy as ByItem[]).push(ByItem.merge(new ByItem(), r)); r.leave(outer); continue; }
         case 9: { if (tag !== 72) break; m.aggFuncMode = r.int32(); continue; }
       }
@@ -1182,7 +1182,7 @@ export class ByItem {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); m.expr = Expr.merge(m.expr ?? new Expr(), r); r.leave(outer); continue; }
-        case 3: { if (tag !== 26) break; const outer = r.enter(); m.rpnExpr = RpnExpr.merge(m.rpnExpr ?? new RpnExpr(), r); r.leave(outer); continue; }
+        case 3: if (tag === 26) throw new UnsupportedFieldError('tipb.ByItem.rpn_expr', 'expressions in reverse Polish notation'); break;
         case 2: { if (tag !== 16) break; m.desc = r.bool(); continue; }
       }
       r.skip(tag);
@@ -2561,6 +2561,7 @@ export interface TableScanInit {
   readonly maxWaitTimeMs?: number | undefined;
   readonly deprecatedAnnQuery?: ANNQueryInfoInit | undefined;
   readonly usedColumnarIndexes?: readonly ColumnarIndexInfoInit[] | undefined;
+  readonly skipScan?: SkipScanInit | undefined;
 }
 
 export class TableScan {
@@ -2579,6 +2580,7 @@ export class TableScan {
   declare maxWaitTimeMs: number | undefined;
   declare deprecatedAnnQuery: ANNQueryInfo | undefined;
   declare usedColumnarIndexes: readonly ColumnarIndexInfo[];
+  declare skipScan: SkipScan | undefined;
 
   constructor() {
     this.tableId = undefined;
@@ -2595,6 +2597,7 @@ export class TableScan {
     this.maxWaitTimeMs = undefined;
     this.deprecatedAnnQuery = undefined;
     this.usedColumnarIndexes = EMPTY_LIST;
+    this.skipScan = undefined;
   }
 
   static merge(m: TableScan, r: Reader): TableScan {
@@ -2626,11 +2629,12 @@ export class TableScan {
         }
         case 8: { if (tag !== 64) break; m.keepOrder = r.bool(); continue; }
         case 9: { if (tag !== 72) break; m.isFastScan = r.bool(); continue; }
-        case 10: { if (tag !== 82) break; const outer = r.enter(); if (m.pushedDownFilterConditions === EMPTY_LIST) m.pushedDownFilterConditions = []; (m.pushedDownFilterConditions as Expr[]).push(Expr.merge(new Expr(), r)); r.leave(outer); continue; }
+        case 10: if (tag === 82) throw new UnsupportedFieldError('tipb.TableScan.pushed_down_filter_conditions', 'plans for TiFlash'); break;
         case 11: { if (tag !== 90) break; const outer = r.enter(); if (m.runtimeFilterList === EMPTY_LIST) m.runtimeFilterList = []; (m.runtimeFilterList as RuntimeFilter[]).push(RuntimeFilter.merge(new RuntimeFilter(), r)); r.leave(outer); continue; }
         case 12: { if (tag !== 96) break; m.maxWaitTimeMs = r.int32(); continue; }
-        case 13: { if (tag !== 106) break; const outer = r.enter(); m.deprecatedAnnQuery = ANNQueryInfo.merge(m.deprecatedAnnQuery ?? new ANNQueryInfo(), r); r.leave(outer); continue; }
-        case 14: { if (tag !== 114) break; const outer = r.enter(); if (m.usedColumnarIndexes === EMPTY_LIST) m.usedColumnarIndexes = []; (m.usedColumnarIndexes as ColumnarIndexInfo[]).push(ColumnarIndexInfo.merge(new ColumnarIndexInfo(), r)); r.leave(outer); continue; }
+        case 13: if (tag === 106) throw new UnsupportedFieldError('tipb.TableScan.deprecated_ann_query', 'full-text and vector indexes'); break;
+        case 14: if (tag === 114) throw new UnsupportedFieldError('tipb.TableScan.used_columnar_indexes', 'plans for TiFlash'); break;
+        case 15: if (tag === 122) throw new UnsupportedFieldError('tipb.TableScan.skip_scan', 'skip scans'); break;
       }
       r.skip(tag);
     }
@@ -2652,6 +2656,7 @@ export class TableScan {
     { const v = m.maxWaitTimeMs; if (v !== undefined) { w.tag(96); w.signed(v); } }
     { const v = m.deprecatedAnnQuery; if (v !== undefined) { w.tag(106); const at = w.begin(); ANNQueryInfo.write(v, w); w.end(at); } }
     { const v = m.usedColumnarIndexes; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(114); const at = w.begin(); ColumnarIndexInfo.write(v[i] as ColumnarIndexInfoInit, w); w.end(at); } } }
+    { const v = m.skipScan; if (v !== undefined) { w.tag(122); const at = w.begin(); SkipScan.write(v, w); w.end(at); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -2664,6 +2669,7 @@ export class TableScan {
       case 11: return RuntimeFilter;
       case 13: return ANNQueryInfo;
       case 14: return ColumnarIndexInfo;
+      case 15: return SkipScan;
       default: return undefined;
     }
   }
@@ -3036,6 +3042,7 @@ export interface IndexScanInit {
   readonly primaryColumnIds?: readonly number[] | undefined;
   readonly ftsQueryInfo?: FTSQueryInfoInit | undefined;
   readonly ticiVectorQueryInfo?: TiCIVectorQueryInfoInit | undefined;
+  readonly skipScan?: SkipScanInit | undefined;
 }
 
 export class IndexScan {
@@ -3048,6 +3055,7 @@ export class IndexScan {
   declare primaryColumnIds: readonly number[];
   declare ftsQueryInfo: FTSQueryInfo | undefined;
   declare ticiVectorQueryInfo: TiCIVectorQueryInfo | undefined;
+  declare skipScan: SkipScan | undefined;
 
   constructor() {
     this.tableId = undefined;
@@ -3058,6 +3066,7 @@ export class IndexScan {
     this.primaryColumnIds = EMPTY_LIST;
     this.ftsQueryInfo = undefined;
     this.ticiVectorQueryInfo = undefined;
+    this.skipScan = undefined;
   }
 
   static merge(m: IndexScan, r: Reader): IndexScan {
@@ -3078,8 +3087,9 @@ export class IndexScan {
           r.leave(outer);
           continue;
         }
-        case 7: { if (tag !== 58) break; const outer = r.enter(); m.ftsQueryInfo = FTSQueryInfo.merge(m.ftsQueryInfo ?? new FTSQueryInfo(), r); r.leave(outer); continue; }
-        case 8: { if (tag !== 66) break; const outer = r.enter(); m.ticiVectorQueryInfo = TiCIVectorQueryInfo.merge(m.ticiVectorQueryInfo ?? new TiCIVectorQueryInfo(), r); r.leave(outer); continue; }
+        case 7: if (tag === 58) throw new UnsupportedFieldError('tipb.IndexScan.fts_query_info', 'full-text and vector indexes'); break;
+        case 8: if (tag === 66) throw new UnsupportedFieldError('tipb.IndexScan.tici_vector_query_info', 'full-text and vector indexes'); break;
+        case 9: if (tag === 74) throw new UnsupportedFieldError('tipb.IndexScan.skip_scan', 'skip scans'); break;
       }
       r.skip(tag);
     }
@@ -3095,6 +3105,7 @@ export class IndexScan {
     { const v = m.primaryColumnIds; if (v !== undefined) { for (let i = 0; i < v.length; i++) { w.tag(48); w.signed(v[i] as number); } } }
     { const v = m.ftsQueryInfo; if (v !== undefined) { w.tag(58); const at = w.begin(); FTSQueryInfo.write(v, w); w.end(at); } }
     { const v = m.ticiVectorQueryInfo; if (v !== undefined) { w.tag(66); const at = w.begin(); TiCIVectorQueryInfo.write(v, w); w.end(at); } }
+    { const v = m.skipScan; if (v !== undefined) { w.tag(74); const at = w.begin(); SkipScan.write(v, w); w.end(at); } }
   }
 
   static shapeOf(n: number): FieldShape {
@@ -3103,6 +3114,7 @@ export class IndexScan {
       case 6: return 'varints';
       case 7: return FTSQueryInfo;
       case 8: return TiCIVectorQueryInfo;
+      case 9: return SkipScan;
       default: return undefined;
     }
   }
@@ -3117,6 +3129,48 @@ export class IndexScan {
 
   static encode(m: IndexScanInit): Uint8Array {
     return encodeWith(IndexScan.write, m);
+  }
+}
+
+export interface SkipScanInit {
+  readonly prefixColumnCount?: number | undefined;
+}
+
+export class SkipScan {
+  static readonly typeName = 'tipb.SkipScan';
+  declare prefixColumnCount: number | undefined;
+
+  constructor() {
+    this.prefixColumnCount = undefined;
+  }
+
+  static merge(m: SkipScan, r: Reader): SkipScan {
+    while (r.position < r.limit) {
+      const tag = r.tag();
+      switch (tag >>> 3) {
+        case 1: { if (tag !== 8) break; m.prefixColumnCount = r.uint32(); continue; }
+      }
+      r.skip(tag);
+    }
+    return m;
+  }
+
+  static write(m: SkipScanInit, w: Writer): void {
+    { const v = m.prefixColumnCount; if (v !== undefined) { w.tag(8); w.unsigned(v); } }
+  }
+
+  static shapeOf(): FieldShape { return undefined; }
+
+  static read(r: Reader): SkipScan {
+    return SkipScan.merge(new SkipScan(), r);
+  }
+
+  static decode(bytes: Uint8Array): SkipScan {
+    return SkipScan.merge(new SkipScan(), new Reader(bytes));
+  }
+
+  static encode(m: SkipScanInit): Uint8Array {
+    return encodeWith(SkipScan.write, m);
   }
 }
 
@@ -3143,7 +3197,7 @@ export class Selection {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.conditions === EMPTY_LIST) m.conditions = []; (m.conditions as Expr[]).push(Expr.merge(new Expr(), r)); r.leave(outer); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.rpnConditions === EMPTY_LIST) m.rpnConditions = []; (m.rpnConditions as RpnExpr[]).push(RpnExpr.merge(new RpnExpr(), r)); r.leave(outer); continue; }
+        case 2: if (tag === 18) throw new UnsupportedFieldError('tipb.Selection.rpn_conditions', 'expressions in reverse Polish notation'); break;
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.child = Executor.merge(m.child ?? new Executor(), r); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -3202,7 +3256,7 @@ export class Projection {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.exprs === EMPTY_LIST) m.exprs = []; (m.exprs as Expr[]).push(Expr.merge(new Expr(), r)); r.leave(outer); continue; }
-        case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.rpnExprs === EMPTY_LIST) m.rpnExprs = []; (m.rpnExprs as RpnExpr[]).push(RpnExpr.merge(new RpnExpr(), r)); r.leave(outer); continue; }
+        case 2: if (tag === 18) throw new UnsupportedFieldError('tipb.Projection.rpn_exprs', 'expressions in reverse Polish notation'); break;
         case 3: { if (tag !== 26) break; const outer = r.enter(); m.child = Executor.merge(m.child ?? new Executor(), r); r.leave(outer); continue; }
       }
       r.skip(tag);
@@ -3273,9 +3327,9 @@ export class Aggregation {
       const tag = r.tag();
       switch (tag >>> 3) {
         case 1: { if (tag !== 10) break; const outer = r.enter(); if (m.groupBy === EMPTY_LIST) m.groupBy = []; (m.groupBy as Expr[]).push(Expr.merge(new Expr(), r)); r.leave(outer); continue; }
-        case 4: { if (tag !== 34) break; const outer = r.enter(); if (m.rpnGroupBy === EMPTY_LIST) m.rpnGroupBy = []; (m.rpnGroupBy as RpnExpr[]).push(RpnExpr.merge(new RpnExpr(), r)); r.leave(outer); continue; }
+        case 4: if (tag === 34) throw new UnsupportedFieldError('tipb.Aggregation.rpn_group_by', 'expressions in reverse Polish notation'); break;
         case 2: { if (tag !== 18) break; const outer = r.enter(); if (m.aggFunc === EMPTY_LIST) m.aggFunc = []; (m.aggFunc as Expr[]).push(Expr.merge(new Expr(), r)); r.leave(outer); continue; }
-        case 5: { if (tag !== 42) break; const outer = r.enter(); if (m.rpnAggFunc === EMPTY_LIST) m.rpnAggFunc = []; (m.rpnAggFunc as RpnExpr[]).push(RpnExpr.merge(new RpnExpr(), r)); r.leave(outer); continue; }
+        case 5: if (tag === 42) throw new UnsupportedFieldError('tipb.Aggregation.rpn_agg_func', 'expressions in reverse Polish notation'); break;
         case 3: { if (tag !== 24) break; m.streamed = r.bool(); continue; }
         case 6: { if (tag !== 50) break; const outer = r.enter(); m.child = Executor.merge(m.child ?? new Executor(), r); r.leave(outer); continue; }
         case 7: { if (tag !== 56) break; m.preAggMode = r.int32(); continue; }
@@ -5447,9 +5501,9 @@ export class DAGRequest {
         case 12: { if (tag !== 96) break; m.collectExecutionSummaries = r.bool(); continue; }
         case 13: { if (tag !== 104) break; m.maxAllowedPacket = r.uint64Saturating(); continue; }
         case 14: { if (tag !== 114) break; const outer = r.enter(); m.chunkMemoryLayout = ChunkMemoryLayout.merge(m.chunkMemoryLayout ?? new ChunkMemoryLayout(), r); r.leave(outer); continue; }
-        case 15: { if (tag !== 120) break; m.isRpnExpr = r.bool(); continue; }
+        case 15: { if (tag !== 120) break; if (r.bool()) throw new UnsupportedFieldError('tipb.DAGRequest.is_rpn_expr', 'expressions in reverse Polish notation'); continue; }
         case 16: { if (tag !== 130) break; const outer = r.enter(); m.user = UserIdentity.merge(m.user ?? new UserIdentity(), r); r.leave(outer); continue; }
-        case 17: { if (tag !== 138) break; const outer = r.enter(); m.rootExecutor = Executor.merge(m.rootExecutor ?? new Executor(), r); r.leave(outer); continue; }
+        case 17: if (tag === 138) throw new UnsupportedFieldError('tipb.DAGRequest.root_executor', 'plans for TiFlash'); break;
         case 18: { if (tag !== 144) break; m.forceEncodeType = r.bool(); continue; }
         case 19: { if (tag !== 152) break; m.divPrecisionIncrement = r.uint32(); continue; }
         case 20: { if (tag !== 162) break; const outer = r.enter(); if (m.intermediateOutputChannels === EMPTY_LIST) m.intermediateOutputChannels = []; (m.intermediateOutputChannels as IntermediateOutputChannel[]).push(IntermediateOutputChannel.merge(new IntermediateOutputChannel(), r)); r.leave(outer); continue; }

@@ -14,6 +14,15 @@ export class DecodeError extends Error {
   override name = 'DecodeError';
 }
 
+/** A request sets a field that would change its result, and that Tessera does not implement. */
+export class UnsupportedFieldError extends DecodeError {
+  override name = 'UnsupportedFieldError';
+
+  constructor(field: string, feature: string) {
+    super(`unsupported field ${field}: Tessera does not support ${feature}`);
+  }
+}
+
 /**
  * Deeper nesting is rejected, so that recursion cannot exhaust the stack. TiKV has the same limit for plan expressions.
  */

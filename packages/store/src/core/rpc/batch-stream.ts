@@ -15,7 +15,7 @@ import { assert, describeError, isLargeRequest } from '@tessera/base';
 import { STORE_IS_STOPPING } from '@tessera/codec/error-texts';
 import type { MemoryAccount, Reservation, WorkClass } from '@tessera/env';
 import { releaseCopies, type ServerCall, Status, type StreamReceiver, WORKING_BYTES_MAX } from '@tessera/grpc';
-import { type DecodeError, Writer } from '@tessera/proto';
+import { type DecodeError, UnsupportedFieldError, Writer } from '@tessera/proto';
 import * as kvrpcpb from '@tessera/proto/kvrpcpb';
 import * as tikvpb from '@tessera/proto/tikvpb';
 import { REQUEST_TYPES } from '../metrics/request-metrics.ts';
@@ -399,8 +399,9 @@ export class BatchStream implements StreamReceiver {
     const reply = new BatchReply(this, cmd.kind, command, id, nowMs, request, this.#context, group);
     if (malformed !== undefined) {
       const fields = { path: command.method.path, peer: this.call.peerAddress, error: malformed.message };
-      this.#context.requestLog.warn?.('malformed request', fields);
-      reply.done(denial(cmd.kind, `malformed request: ${malformed.message}`));
+      const isUnsupported = malformed instanceof UnsupportedFieldError;
+      this.#context.requestLog.warn?.(isUnsupported ? 'request rejected' : 'malformed request', fields);
+      reply.done(denial(cmd.kind, isUnsupported ? malformed.message : `malformed request: ${malformed.message}`));
     } else if (this.#inFlight > IN_FLIGHT_MAX) {
       reply.done({ regionError: { message: 'scheduler is too busy', serverIsBusy: { reason: 'scheduler is busy' } } });
     } else if (this.#guard === undefined) {

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { AssertionError, concatBytes, fromUtf8, utf8 } from '@tessera/base';
+import { Status } from '@tessera/grpc';
 import { Writer } from '@tessera/proto';
+import { Op } from '@tessera/proto/kvrpcpb';
 import { BatchCommandsRequest, Tikv } from '@tessera/proto/tikvpb';
 import { RawStorage } from '@tessera/storage';
 import { TestBatch, TestCluster } from '../../testing/test-cluster.ts';
@@ -75,6 +77,31 @@ test('request errors: a malformed command does not fail the other commands of it
   const { responses } = await cluster.withTime(client.unary(method, bytes as never));
   const errors = responses.map(({ cmd: answer }) => (answer?.kind === 'rawGet' ? answer.value.error : undefined));
   assert.deepEqual(errors, ['malformed request: truncated varint', '']);
+});
+
+test('request errors: an unsupported field fails its own command with an error that names it', async (t) => {
+  const { cluster, client } = await open(t);
+  const context = cluster.context();
+  const mutations = [{ op: Op.PessimisticLock, key }];
+  const lock = { context, mutations, primaryLock: key, startVersion: 5n, forUpdateTs: 5n, lockTtl: 3000 };
+  const batch = new TestBatch(client);
+  await batch.send([
+    { kind: 'pessimisticLock', value: { ...lock, isSharedLockUpgrade: true } },
+    { kind: 'pessimisticLock', value: { ...lock, startVersion: 6n, forUpdateTs: 6n } },
+  ]);
+  await cluster.advance(1000);
+  const aborts = [1, 2].map((id) => {
+    const response = batch.answers.get(id);
+    return response?.kind === 'pessimisticLock' ? response.value.errors.map(({ abort }) => abort) : undefined;
+  });
+  const text =
+    'unsupported field kvrpcpb.PessimisticLockRequest.is_shared_lock_upgrade: Tessera does not support upgrades of shared locks';
+  assert.deepEqual(aborts, [[text], []]);
+
+  await assert.rejects(cluster.withTime(client.unary(Tikv.KvPrewrite, { context, txnFileChunks: [1n] })), {
+    status: Status.INVALID_ARGUMENT,
+    message: /unsupported field kvrpcpb.PrewriteRequest.txn_file_chunks/,
+  });
 });
 
 test('request errors: raft accepts the Unix nanoseconds of TiKV, and logs a peer that it rejects', async (t) => {
