@@ -23,6 +23,7 @@ import { READ_ONLY_USERS } from './read-only-users.ts';
 import type { CaseResult, Mode, ScenarioSuite, Suite } from './suite.ts';
 import { TIKV_COPROCESSOR } from './tikv/coprocessor.ts';
 import { TIKV_MIGRATION } from './tikv/migration.ts';
+import { TIKV_OPEN } from './tikv/open-contract.ts';
 import { UNDER_FAULTS } from './under-faults.ts';
 
 const SUITES: readonly Suite[] = [...CLIENT_SUITES, ...PUSH_DOWN, IMPORTER, GO_YCSB];
@@ -36,6 +37,7 @@ const SCENARIOS: readonly ScenarioSuite[] = [
   ...UNDER_FAULTS,
   TIKV_COPROCESSOR,
   ...TIKV_MIGRATION,
+  TIKV_OPEN,
 ];
 /** The number of kills that a suite must survive. */
 const KILLS_MIN = 3;

@@ -225,7 +225,7 @@ async function runOperators(site: Site): Promise<void> {
   const merge = await fill('operator add merge-region REGION PREVIOUS');
   const source = (await regionsInOrder()).at(-1)?.id;
   await site.works(merge);
-  // PD cancels the operator when the source reports the epoch of PrepareMerge, which is before the merge has ended.
+  // PD cancels the operator if a periodic heartbeat reports the epoch of PrepareMerge. The merge still completes.
   await cluster.until('the regions have merged', async () => (await regionsInOrder()).every(({ id }) => id !== source));
   await site.works(await fill('operator add split-region REGION --policy usekey --keys 7a'));
 }

@@ -70,6 +70,7 @@ export const CHECKS: readonly Check<Program>[] = [
     'interop tikv-migration-txn tikv-migration-raw tikv-migration-ttl tikv-migration-v2',
     'TIKV_BIN',
   ),
+  suite('tikv-open', 'interop tikv-open', 'TIKV_BIN', 'PD_BIN'),
   suite('switch', 'switch', 'TIKV_BIN', 'PD_BIN', 'TIDB_BIN', 'CDC_BIN', 'BR_BIN'),
   {
     name: 'tiup',

@@ -40,7 +40,7 @@ const CLIENTS: readonly Subject[] = [
   {
     name: 'The TypeScript client and `tessera-kv/kv`',
     checks: ['ci'],
-    limits: "With Tessera's clusters and the embedded database. They are not tested against TiKV.",
+    limits: "With Tessera's clusters and the embedded database.",
   },
   {
     name: 'client-go',
@@ -147,8 +147,13 @@ const TIKV: readonly Subject[] = [
     name: "Tessera's stores and commands under TiKV's PD",
     checks: ['real-pd'],
     versionOf: 'PD_BIN',
-    limits:
-      "A command that needs Tessera's PD is rejected, and `ctl operator` prints that PD's own descriptions. PD can cancel the operator of a merge as stale, and the merge still completes.",
+    limits: "A command that needs Tessera's PD is rejected, and `ctl operator` prints that PD's own descriptions.",
+  },
+  {
+    name: "`open` on TiKV's stores and PD",
+    checks: ['tikv-open'],
+    versionOf: 'TIKV_BIN',
+    limits: 'Entries, transactions, tables and basic queues. Watches, expiry, consumers and faults are not tested.',
   },
   {
     name: 'TiKV and Tessera stores in one cluster',
