@@ -38,6 +38,8 @@ export interface DagOptions {
   readonly pagingSize: number;
   /** With paging, the memory for rows, groups and the response at which a page ends sooner. 0 means no limit. */
   readonly pageBytes?: number;
+  /** The plan fails if its scan reads more rows than this. 0 means no limit. */
+  readonly maxKeysRead?: number;
   /** Returns whether the reader can read a row key outside the ranges. If it is absent, index lookups read no rows. */
   readonly holds?: ((key: Uint8Array) => boolean) | undefined;
   /** Reserves the memory that the request uses. If it is absent, memory is unlimited. */
@@ -52,6 +54,8 @@ export interface DagResult {
   readonly response: tipb.SelectResponseInit;
   /** The key range that this page covers, or undefined if the response is complete. */
   readonly range: KeyRange | undefined;
+  /** Whether the response is the error of `maxKeysRead`. */
+  readonly hasReadTooMany?: boolean;
 }
 
 interface OpenDag {
@@ -63,7 +67,8 @@ interface OpenDag {
 }
 
 /** Throws {@link QueryError} if the request is invalid. */
-export function openDag(data: Uint8Array, { ranges, reader, ports, pagingSize, holds, reserve }: DagOptions): OpenDag {
+export function openDag(data: Uint8Array, options: DagOptions): OpenDag {
+  const { ranges, reader, ports, pagingSize, maxKeysRead = 0, holds, reserve } = options;
   const request = decodeMessage(tipb.DAGRequest, data);
   const nodes = checkPlan(request);
   const config = configOf(request, ports, reserve);
@@ -77,9 +82,11 @@ export function openDag(data: Uint8Array, { ranges, reader, ports, pagingSize, h
     context,
     nowMs: ports.monotonicMs,
     pagingSize,
-    holds,
+    // The limit counts only the rows of the scan, so the client must do the lookups.
+    holds: maxKeysRead > 0 ? undefined : holds,
     outputOffsets: request.outputOffsets,
   });
+  plan.scanner.maxKeysRead = maxKeysRead;
   if (ports.runs !== undefined) for (const executor of request.executors) ports.runs(nameOf(executor));
   const { schema } = plan.root;
   for (const offset of request.outputOffsets) {
@@ -156,7 +163,10 @@ export class DagRun {
       return this.#slice();
     } catch (error) {
       if (!(error instanceof QueryError) || error instanceof LimitError) throw error;
-      return { response: errorResponse(error), range: undefined };
+      const { hasReadTooMany } = this.#plan.scanner;
+      // As in TiKV, this error keeps the statistics for EXPLAIN ANALYZE.
+      const statistics = hasReadTooMany && { ...this.#response(), chunks: [], intermediateOutputs: [] };
+      return { response: { ...statistics, ...errorResponse(error) }, range: undefined, hasReadTooMany };
     }
   }
 

@@ -31,6 +31,8 @@ export interface CoprocessorResult {
   readonly data: Uint8Array;
   /** The key range that this page covers, or undefined if the response is complete. */
   readonly range?: KeyRange | undefined;
+  /** Whether the response is the error of `maxKeysRead`, which a client must not cache. */
+  readonly hasReadTooMany?: boolean | undefined;
 }
 
 export interface CoprocessorRun {
@@ -136,7 +138,13 @@ function open(type: number, data: Uint8Array, options: DagOptions): CoprocessorR
         filledShare: () => run.filledShare(),
         step: () => {
           const answer = run.step();
-          return answer && { data: encodeResponse(answer.response), range: answer.range };
+          return (
+            answer && {
+              data: encodeResponse(answer.response),
+              range: answer.range,
+              hasReadTooMany: answer.hasReadTooMany,
+            }
+          );
         },
       };
     }

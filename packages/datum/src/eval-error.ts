@@ -36,6 +36,7 @@ export const ErrorNumber = {
   incorrectParameters: 1583,
   dataOutOfRange: 1690,
   cannotConvertString: 3854,
+  maxKeysReadExceeded: 8274,
 } as const;
 
 /** Create it with {@link evaluationError}. */

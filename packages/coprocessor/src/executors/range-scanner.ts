@@ -2,6 +2,7 @@
 
 import { EMPTY_BYTES, successor } from '@tessera/base';
 import type { Budget } from '@tessera/datum/budget';
+import { ErrorNumber, evaluationError } from '@tessera/datum/eval-error';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import type { ScanProgress } from './executor.ts';
 
@@ -77,6 +78,9 @@ export class RangeScanner implements ScanProgress {
   #isAtEnd = false;
   /** Whether the scan must end here as a page, although rows remain. */
   endsPage = false;
+  /** The scan fails when it has read more rows than this. 0 means no limit. */
+  maxKeysRead = 0;
+  #keysRead = 0;
   readonly #single = { keyBytes: EMPTY_BYTES, valueSources: [EMPTY_BYTES], places: new Int32Array(4), count: 1 };
 
   constructor(reader: RowReader, ranges: readonly KeyRange[], backward: boolean, takesPoints: boolean, budget: Budget) {
@@ -106,7 +110,8 @@ export class RangeScanner implements ScanProgress {
     if (reader.nextRows === undefined) return this.next() ? this.#currentRow() : undefined;
     for (;;) {
       if (this.#inRange) {
-        const block = reader.nextRows(most, withKeys);
+        const allowed = this.maxKeysRead > 0 ? Math.min(most, this.maxKeysRead - this.#keysRead + 1) : most;
+        const block = reader.nextRows(allowed, withKeys);
         if (block !== undefined) {
           this.#found(block.count);
           return block;
@@ -164,7 +169,15 @@ export class RangeScanner implements ScanProgress {
   #found(rows: number): true {
     this.#counts[this.#counts.length - 1] = (this.#counts.at(-1) ?? 0) + rows;
     this.#isAtRow = true;
+    this.#keysRead += rows;
+    // The number and the text are those of TiDB's own error.
+    if (this.hasReadTooMany)
+      throw evaluationError(ErrorNumber.maxKeysReadExceeded, 'tidb_max_keys_read limit exceeded');
     return true;
+  }
+
+  get hasReadTooMany(): boolean {
+    return this.maxKeysRead > 0 && this.#keysRead > this.maxKeysRead;
   }
 
   takeRowCounts(): number[] {

@@ -22,11 +22,11 @@ const STEP_PLAN_BYTES = 256;
 const TASK_BYTES = 4096;
 
 function requestOf(
-  { context, tp, data, startTs, pagingSize, pagingSizeBytes }: coprocessor.Request,
+  { context, tp, data, startTs, pagingSize, pagingSizeBytes, maxKeysRead }: coprocessor.Request,
   { regionId, regionEpoch, peer, ranges }: coprocessor.StoreBatchTask,
 ): coprocessor.Request {
   const request = new coprocessor.Request();
-  Object.assign(request, { tp, data, startTs, pagingSize, pagingSizeBytes, ranges });
+  Object.assign(request, { tp, data, startTs, pagingSize, pagingSizeBytes, maxKeysRead, ranges });
   request.context = Object.assign(new kvrpcpb.Context(), context, { regionId, regionEpoch, peer });
   return request;
 }

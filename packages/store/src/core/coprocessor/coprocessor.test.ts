@@ -182,6 +182,48 @@ test('coprocessor: a response is cacheable until the next write, unless newer ve
   assert.deepEqual([later.isCacheHit, later.counted, later.cacheLastVersion > cacheLastVersion], [false, [49], true]);
 });
 
+test('coprocessor: a plan that exceeds max_keys_read fails without rows, also in a batched task', async () => {
+  const outcome = async (rest: object) => {
+    const response = await client.unary(Tikv.Coprocessor, ask(30n, rest));
+    const { error, outputCounts } = tipb.SelectResponse.decode(response.data);
+    const read = response.execDetailsV2?.scanDetailV2?.processedVersions;
+    return { code: error?.code, rows: values(response.data).length, outputCounts, read, range: response.range };
+  };
+  const exceeded = (read: number) => ({ code: 8274, rows: 0, outputCounts: [read], read, range: undefined });
+  assert.deepEqual(await outcome({ maxKeysRead: 100 }), { ...exceeded(100), code: undefined, rows: 1 });
+  assert.deepEqual(await outcome({ maxKeysRead: 99 }), exceeded(100));
+  assert.deepEqual(await outcome({ maxKeysRead: 10 }), exceeded(11));
+  assert.deepEqual(await outcome({ maxKeysRead: 31, data: plan(false), pagingSize: 32 }), exceeded(32));
+  const points = [1, 2, 3].map((handle) => ({ start: rowKey(handle), end: rowKey(handle + 1) }));
+  assert.equal((await outcome({ maxKeysRead: 2, ranges: points })).code, 8274);
+
+  const cacheable = async (maxKeysRead: number): Promise<boolean> =>
+    (await client.unary(Tikv.Coprocessor, ask(35n, { isCacheEnabled: true, maxKeysRead }))).canBeCached;
+  assert.deepEqual([await cacheable(100), await cacheable(99)], [true, false]);
+
+  const { regionId, regionEpoch, peer } = context;
+  const tasks = [10, 11].map((end) => ({
+    regionId,
+    regionEpoch,
+    peer,
+    ranges: [{ start: rowKey(0), end: rowKey(end) }],
+  }));
+  const { batchResponses } = await client.unary(Tikv.Coprocessor, ask(30n, { maxKeysRead: 10, tasks }));
+  assert.deepEqual(
+    batchResponses.map(({ data }) => tipb.SelectResponse.decode(data).error?.code),
+    [undefined, 8274],
+  );
+});
+
+test('coprocessor: a plan with an unsupported field is rejected with the name of the field', async () => {
+  const scan = { tp: tipb.ExecType.TypeTableScan, tblScan: { tableId: TABLE, skipScan: { prefixColumnCount: 1 } } };
+  const { otherError } = await client.unary(
+    Tikv.Coprocessor,
+    ask(30n, { data: tipb.DAGRequest.encode({ executors: [scan] }) }),
+  );
+  assert.equal(otherError, 'unsupported field tipb.TableScan.skip_scan: Tessera does not support skip scans');
+});
+
 test('coprocessor: locks, keys outside the region and invalid plans are reported', async () => {
   const mutations = [{ op: kvrpcpb.Op.Put, key: rowKey(5), value: row(1) }];
   const lock = { context, mutations, primaryLock: rowKey(5), startVersion: 40n, lockTtl: 3000, txnSize: 1 };
@@ -310,6 +352,9 @@ test('coprocessor: an index lookup reads rows, and a lock on one of them blocks 
   );
   const [output] = tipb.SelectResponse.decode(left.data).intermediateOutputs;
   assert.deepEqual([values(left.data), output?.chunks.length], [[], 1]);
+  // The same holds with `max_keys_read`, which counts only the entries of the index.
+  const limited = await client.unary(Tikv.Coprocessor, ask(90n, { data, ranges, maxKeysRead: 1000 }));
+  assert.deepEqual(limited.data, left.data);
 });
 
 /** A plan that returns one expression for each row. */

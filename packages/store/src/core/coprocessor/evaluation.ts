@@ -109,7 +109,7 @@ export class Evaluation {
     sink?: StreamSink,
   ) {
     const view = mvcc.readViewOf(request.context, request.startTs);
-    if (request.countsUpTo > 0 && sink === undefined) {
+    if (request.countsUpTo > 0 && request.maxKeysRead === 0 && sink === undefined) {
       const run = new CountRun(request, snapshot, view);
       [this.rows, this.run] = [run.counter.cursor, run];
       return;
@@ -125,6 +125,7 @@ export class Evaluation {
       reader: this.rows,
       pagingSize: sink === undefined ? request.pagingSize : 0,
       pageBytes: request.pagingSizeBytes,
+      maxKeysRead: request.maxKeysRead,
       ports: {
         nowMs: () => clock.wallMs(),
         randomU32: () => random.u32(),
@@ -140,10 +141,10 @@ export class Evaluation {
   step(): Outcome | undefined {
     try {
       const result = this.run.step();
+      if (result === undefined) return undefined;
       // A row that was looked up can change without a change to the index.
-      return (
-        result && { kind: 'result', result, canBeCached: this.rows.holdsForLater && this.run.alsoReads.length === 0 }
-      );
+      const canBeCached = this.rows.holdsForLater && this.run.alsoReads.length === 0 && result.hasReadTooMany !== true;
+      return { kind: 'result', result, canBeCached };
     } catch (thrown) {
       const response = thrown instanceof mvcc.BlockedRead ? failed(mvcc.keyErrorOf(thrown.failure)) : rejection(thrown);
       return { kind: 'failure', response };
