@@ -5,6 +5,7 @@
  *   sales, events, members
  *                   queries over one table, on one store with all data cached; an operation is a row of the table
  *   sales-cold      `sales` with a block cache and memtables of 8 MiB
+ *   drawn           three drawn tables for each seed, with drawn queries that are timed from their first execution on
  *   sysbench        its OLTP workloads with 16 connections, on one store
  *   tpcc            loads two warehouses and runs eight connections, on three stores with default settings
  *   tpcc-alone      `tpcc` with 1, 8 and 64 connections, on one side after the other. It needs a quiet machine.
@@ -14,9 +15,13 @@
  * CPU time covers the stores and PD, and not TiDB. It needs `TIDB_BIN`, `TIKV_BIN`, `PD_BIN` and `TPC_BIN`
  * (tests/tidb/README.md), and `sysbench`. `TESSERA_BIN` selects an installed `tessera` in place of the sources.
  *
- *   BENCH_BESIDE    a commit, or the path of an installed `tessera`, as the peer in place of TiKV and its PD
+ *   BENCH_BESIDE    a commit, or the path of an installed `tessera`, as the peer in place of TiKV and its PD.
+ *                   With `none`, `drawn` runs on Tessera alone.
+ *   BENCH_SEEDS     the seeds of `drawn`, separated by commas (1). Each has new clusters, and one run.
+ *   BENCH_ROWS      the rows of each drawn table (65,536)
  *   BENCH_RUNS      the number of runs on new clusters (3). A row is their median, and its `cost` has their spread.
- *   BENCH_WINDOWS   the length of a run (3). A window is 4 s of sysbench, 20 s of TPC-C, or two executions of a query.
+ *   BENCH_WINDOWS   the length of a run (3). A window is 4 s of sysbench, 20 s of TPC-C, or two executions of a query
+ *                   (one in `drawn`).
  *                   TPC-C needs at least 15 to include flushes and compactions, and 60 to include GC.
  */
 import assert from 'node:assert/strict';
@@ -29,6 +34,8 @@ import { unpackRelease } from '../../tests/support/release.ts';
 import { temporaryDirectory } from '../harness/loaded-cluster.ts';
 import { pairedChange } from '../harness/paired.ts';
 import { BenchUnavailable, type Figures, type Row, row, summary } from '../harness/row.ts';
+import { type DrawnScan, measureDrawn, printDrawnSummary } from './tidb/drawn-scans.ts';
+import { drawTables } from './tidb/drawn-tables.ts';
 import { MARIADB, programOf, SqlCluster, TIKV } from './tidb/sql-cluster.ts';
 import { EVENTS, MEMBERS, SALES, type ScanTable, statementsToLoad } from './tidb/tables.ts';
 
@@ -37,6 +44,10 @@ const PEER = BESIDE ?? TIKV;
 const RUNS = Number(process.env['BENCH_RUNS'] ?? 3);
 /** One more window comes first, to warm up. */
 const WINDOWS = Number(process.env['BENCH_WINDOWS'] ?? 3);
+const SEEDS = (process.env['BENCH_SEEDS'] ?? '1').split(',').map(Number);
+const DRAWN_ROWS = Number(process.env['BENCH_ROWS'] ?? 2 ** 16);
+const DRAWN = 'drawn';
+const NO_PEER = 'none';
 const CACHED = 'storage.block-cache.capacity = "1GiB"\n';
 const COLD = [
   'storage.block-cache.capacity',
@@ -82,11 +93,18 @@ const PARTS: Readonly<Record<string, Part>> = {
 export async function run(wanted: readonly string[]): Promise<Row[]> {
   await using parts = new AsyncDisposableStack();
   const ours = process.env['TESSERA_BIN'] ?? MAIN;
-  const peer = PEER === TIKV || existsSync(PEER) ? PEER : unpackRelease(PEER, temporaryDirectory(parts));
+  const isCommit = PEER !== TIKV && PEER !== NO_PEER && !existsSync(PEER);
+  const peer = isCommit ? unpackRelease(PEER, temporaryDirectory(parts)) : PEER;
+  const names = [DRAWN, ...Object.keys(PARTS)];
   const rows: Row[] = [];
-  for (const name of wanted.length > 0 ? wanted : Object.keys(PARTS).filter((one) => !PARTS[one]?.mains)) {
+  for (const name of wanted.length > 0 ? wanted : names.filter((one) => !PARTS[one]?.mains)) {
+    if (name === DRAWN) {
+      rows.push(...(await drawn(peer === NO_PEER ? [ours] : [ours, peer])));
+      continue;
+    }
     const part = PARTS[name];
-    if (part === undefined) throw new BenchUnavailable(`it has no part ${name}, only ${Object.keys(PARTS).join(', ')}`);
+    if (part === undefined) throw new BenchUnavailable(`it has no part ${name}, only ${names.join(', ')}`);
+    if (peer === NO_PEER) throw new BenchUnavailable(`the part ${name} needs a peer; unset BENCH_BESIDE`);
     const runs: Row[][] = [];
     for (let i = 0; i < RUNS; i++) runs.push(await runPart(name, part, part.mains ?? [ours, peer], i % 2 === 1));
     for (const { name: rowName } of runs[0] as Row[]) {
@@ -177,6 +195,24 @@ async function scans(sides: Sides, table: ScanTable, label: string): Promise<Row
     rows.push(await race(`${label}: ${name}`, sides, workload));
   }
   return rows;
+}
+
+async function drawn(mains: readonly string[]): Promise<Row[]> {
+  if (!SEEDS.every(Number.isSafeInteger) || !Number.isSafeInteger(DRAWN_ROWS) || DRAWN_ROWS < 1)
+    throw new BenchUnavailable('BENCH_SEEDS must be a list of integers, and BENCH_ROWS a positive integer');
+  const measured: DrawnScan[] = [];
+  for (const seed of SEEDS) {
+    await using parts = new AsyncDisposableStack();
+    const clusters: SqlCluster[] = [];
+    for (const main of mains)
+      clusters.push(
+        await SqlCluster.start(parts, main, { stores: 1, storeConfig: CACHED, directory: temporaryDirectory(parts) }),
+      );
+    for (const table of drawTables(seed, DRAWN_ROWS)) measured.push(...(await measureDrawn(clusters, table, WINDOWS)));
+  }
+  printDrawnSummary(measured, mains.length > 1 ? PEER : undefined);
+  if (mains.length === 1) return [];
+  return measured.flatMap(({ name, first, later }) => [rowOf(`${name}, first`, first), rowOf(name, later)]);
 }
 
 async function outputOf(program: string, args: readonly string[]): Promise<string> {

@@ -123,13 +123,13 @@ const BATCH_ROWS = 2 ** 14;
 
 export function statementsToLoad({ name, rows, definition, values, changes = [] }: ScanTable): string[] {
   const numbers = (first: number): string =>
-    `select ${first} + a.d * 256 + b.d n from digits a, digits b where a.d < 64`;
+    `select ${first} + a.d * 256 + b.d n from digits a, digits b where a.d < 64 and a.d * 256 + b.d < ${rows - first}`;
   return [
     'create table if not exists digits (d bigint primary key)',
     `replace into digits values ${Array.from({ length: 256 }, (_, digit) => `(${digit})`)}`,
     definition,
     ...Array.from(
-      { length: rows / BATCH_ROWS },
+      { length: Math.ceil(rows / BATCH_ROWS) },
       (_, i) =>
         `insert into ${name} select ${values} from (select n, crc32(n) h from (${numbers(i * BATCH_ROWS)}) x) y`,
     ),
