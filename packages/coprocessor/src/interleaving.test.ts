@@ -57,6 +57,8 @@ test('interleaving: drawn plans have the same responses if they yield to each ot
   const prng = new Prng(1);
   for (let seed = 0; seed < 1000; seed += 2)
     assertIndependent([edgeCase(seed), edgeCase(seed + 1)], prng, `seed ${seed}`);
+  for (let seed = 0; seed < 100; seed += 2)
+    assertIndependent([edgeCase(seed, true), edgeCase(seed + 1, true)], prng, `seed ${seed}, repetitive`);
 });
 
 test('interleaving: two calls of the same function have the same results if they yield to each other', () => {

@@ -9,7 +9,9 @@
  * lifetimes: scratch memory is released like a stack, batch memory is released when the next batch begins, and held
  * memory is released explicitly.
  */
+import { keepCompiled } from '@tessera/base';
 import { checkLimit } from './limits.ts';
+import { forgetWordViews } from './word-view.ts';
 
 /** A computation that yields to let other requests run. Call it with `yield*`. */
 export type Work<T> = Generator<undefined, T, unknown>;
@@ -129,6 +131,19 @@ export class Budget {
   }
 }
 
+/** Each counter becomes a double to V8 sooner or later, which would discard all code that has been compiled by then. */
+function withDoubles(budget: Budget): Budget {
+  budget.spend(0.5);
+  budget.allocate(0.5);
+  budget.holdForBatch(0.5);
+  budget.hold(0.5);
+  budget.beginBatch();
+  budget.beginSlice();
+  return budget;
+}
+
+keepCompiled(withDoubles(new Budget()));
+
 /**
  * Returns a function that runs one slice. It runs batch after batch until one has a result, and returns undefined if
  * the slice is used up before that. An exception abandons the batch, so the next call repeats it.
@@ -151,6 +166,8 @@ export function sliced<T>(budget: Budget, batch: () => Work<T | undefined>): () 
       }
     } catch (thrown) {
       if (thrown !== INTERRUPT) throw thrown;
+    } finally {
+      forgetWordViews();
     }
     return undefined;
   };

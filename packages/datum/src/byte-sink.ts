@@ -1,31 +1,40 @@
 /** A growable buffer for encoding rows and columns, with methods for each byte order that the formats use. */
 import { copyPart, fromUtf8 } from '@tessera/base';
 import type { Span } from './span.ts';
+import { wordViewOf } from './word-view.ts';
 
 /** V8 keeps a typed array of this size on its heap, where it is much cheaper to allocate than a larger one. */
 const FIRST_BYTES = 64;
 /** Up to this size, a loop copies bytes faster than a native call. */
 const SHORT_COPY_BYTES = 56;
+/** In this range of sizes, a loop over words is the fastest. */
+const WORD_COPY_BYTES_MIN = 8;
+const WORD_COPY_BYTES_MAX = 128;
 const ENCODER = new TextEncoder();
 const SCRATCH = new DataView(new ArrayBuffer(8));
 const SCRATCH_BYTES = new Uint8Array(SCRATCH.buffer);
 
-/** Copies `source[start, end)` to `target` at offset `at`. */
+/** Copies `source[start, end)` to `target` at offset `at`. The ranges must not overlap. */
+// HOT
 export function copyRange(source: Uint8Array, start: number, end: number, target: Uint8Array, at: number): void {
-  if (end - start > SHORT_COPY_BYTES) {
-    copyPart(target, at, source, start, end);
+  const length = end - start;
+  if (length >= WORD_COPY_BYTES_MIN && length <= WORD_COPY_BYTES_MAX && copyWords(source, start, length, target, at))
     return;
+  if (length > SHORT_COPY_BYTES) copyPart(target, at, source, start, end);
+  else for (let i = 0; i < length; i++) target[(at + i) | 0] = source[(start + i) | 0] as number;
+}
+
+/** Returns false if one of the buffers has no view. The last two words may overlap the ones before them. */
+function copyWords(source: Uint8Array, start: number, length: number, target: Uint8Array, at: number): boolean {
+  const to = wordViewOf(target);
+  const from = to && wordViewOf(source);
+  if (to === undefined || from === undefined) return false;
+  for (let next = 0; next < length; next += 8) {
+    const i = Math.min(next, length - 8);
+    to.setInt32(at + i, from.getInt32(start + i, true), true);
+    to.setInt32(at + i + 4, from.getInt32(start + i + 4, true), true);
   }
-  let from = start;
-  let to = at;
-  // Unrolled, because one iteration costs more than one byte.
-  for (; from + 4 <= end; from += 4, to += 4) {
-    target[to] = source[from] as number;
-    target[to + 1] = source[from + 1] as number;
-    target[to + 2] = source[from + 2] as number;
-    target[to + 3] = source[from + 3] as number;
-  }
-  while (from < end) target[to++] = source[from++] as number;
+  return true;
 }
 
 export class ByteSink {

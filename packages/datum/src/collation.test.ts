@@ -59,3 +59,21 @@ test('UTF-8: characters are counted and written, and invalid strings are rejecte
     assert.deepEqual(sink.take(), text);
   }
 });
+
+test('collation: a key is the keys of its characters, whether they are new or known', () => {
+  const prng = new Prng(3);
+  const key = new CollationKey();
+  for (const collate of [-45, -224, -255, -87, -28]) {
+    const collation = collationOf(new FieldType({ type: 253, collate }));
+    const keyOf = (text: Uint8Array): Uint8Array => {
+      collation.buildKey(text, 0, text.length, key, false);
+      return key.bytes.slice(key.start, key.end);
+    };
+    for (let i = 0; i < 300; i++) {
+      const draw = (): Uint8Array => utf8(String.fromCodePoint(prng.int(0x21, prng.pick([0x80, 0x800, 0xd800]))));
+      const characters = Array.from({ length: prng.int(0, 60) }, draw);
+      const expected = concatBytes(...characters.map(keyOf));
+      assert.deepEqual(keyOf(concatBytes(...characters)), expected, `${collate}: ${toHex(concatBytes(...characters))}`);
+    }
+  }
+});

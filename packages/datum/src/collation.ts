@@ -164,7 +164,7 @@ class WeightCollation extends KeyedCollation implements Collation {
   readonly #options: WeightOptions;
   readonly #isPadded: boolean;
   #table: Weights | undefined;
-  #simple: Int32Array | undefined;
+  #simple: Uint16Array | undefined;
   /** Maps a sequence of weights to the first character seen that has it. */
   readonly #classes = new Map<string, number>();
 
@@ -179,12 +179,12 @@ class WeightCollation extends KeyedCollation implements Collation {
     return (this.#table ??= new Weights(this.#options.packed, this.#options.characters ?? BMP));
   }
 
-  /** The weight of each ASCII character that has exactly one, of two bytes in a key. Any other byte has -1. */
-  get #simpleWeights(): Int32Array {
-    return (this.#simple ??= Int32Array.from({ length: 256 }, (_, byte) => {
-      const weights = byte < 0x80 && this.#options.isNarrow !== true ? this.#weights.of(byte) : [];
-      return weights.length === 1 ? (weights[0] as number) : -1;
-    }));
+  /**
+   * The weight of each character of the basic plane that has exactly one, of two bytes in a key. It is 0 for any other
+   * character, and until a key with the character has been built.
+   */
+  get #simpleWeights(): Uint16Array {
+    return (this.#simple ??= new Uint16Array(BMP));
   }
 
   /** Most strings differ within a prefix of characters that are equal or have one weight, which needs no keys. */
@@ -211,40 +211,45 @@ class WeightCollation extends KeyedCollation implements Collation {
     return super.compare(a, i, aLast, b, j, bLast);
   }
 
+  // HOT
   buildKey(text: Uint8Array, start: number, end: number, key: CollationKey): void {
     const simple = this.#simpleWeights;
     const last = this.#isPadded ? endBeforeSpaces(text, start, end) : end;
     key.begin(last - start);
-    const { bytes } = key;
-    let at = start;
-    for (const stop = Math.min(last, start + (bytes.length >> 1)); at < stop; at++) {
-      const weight = simple[text[at] as number] as number;
-      if (weight < 0) break;
-      bytes[2 * (at - start)] = weight >> 8;
-      bytes[2 * (at - start) + 1] = weight;
+    for (let at = start; at < last;) {
+      const { bytes } = key;
+      let to = key.end;
+      while (at < last && to + 2 <= bytes.length) {
+        const first = text[at] as number;
+        const character = first < 0x80 ? first : characterAt(text, at, last);
+        const weight = character >>> 0 < BMP ? (simple[character] as number) : 0;
+        if (weight === 0) break;
+        bytes[to++] = weight >> 8;
+        bytes[to++] = weight;
+        at += first < 0x80 ? 1 : first < 0xe0 ? 2 : 3;
+      }
+      key.end = to;
+      if (at < last) at = this.#pushCharacter(text, at, last, key);
     }
-    key.end = 2 * (at - start);
-    if (at < last) this.#pushWeights(text, at, last, key);
   }
 
-  #pushWeights(text: Uint8Array, start: number, last: number, key: CollationKey): void {
+  /** Appends the weights of one character, and returns the offset of the next one. */
+  #pushCharacter(text: Uint8Array, at: number, last: number, key: CollationKey): number {
     const { isNarrow = false, invalid, beyond } = this.#options;
     const { all, starts, characters } = this.#weights;
     const narrowMax = isNarrow ? 0xff : -1;
-    for (let at = start; at < last;) {
-      const character = characterAt(text, at, last);
-      at += widthOf(character);
-      const taken = character === INVALID ? invalid : character;
-      if (taken === undefined) break;
-      if (taken >= characters) {
-        for (const weight of beyond(taken)) key.push(weight, weight > narrowMax ? 2 : 1);
-        continue;
-      }
-      for (let i = starts[taken] as number; i < (starts[taken + 1] as number); i++) {
-        const weight = all[i] as number;
-        key.push(weight, weight > narrowMax ? 2 : 1);
-      }
+    const character = characterAt(text, at, last);
+    const taken = character === INVALID ? invalid : character;
+    if (taken === undefined) return last;
+    if (taken >= characters) for (const weight of beyond(taken)) key.push(weight, weight > narrowMax ? 2 : 1);
+    else {
+      const first = starts[taken] as number;
+      const end = starts[taken + 1] as number;
+      for (let i = first; i < end; i++) key.push(all[i] as number, (all[i] as number) > narrowMax ? 2 : 1);
+      const isSimple = taken < BMP && end === first + 1 && (all[first] as number) > narrowMax;
+      if (isSimple) this.#simpleWeights[taken] = all[first] as number;
     }
+    return at + widthOf(character);
   }
 
   readonly likeClass = cachedByCharacter((character) => {

@@ -6,6 +6,7 @@ import type { ByteSink } from './byte-sink.ts';
 import { dataTruncated, divisionByZero, EvaluationError, type QueryError } from './eval-error.ts';
 import { TimeZone } from './time-zone.ts';
 import { valueSink } from './value-writer.ts';
+import { VIEWED_BYTES_MIN } from './word-view.ts';
 
 /** `DAGRequest.flags`. */
 export const Flag = {
@@ -88,7 +89,7 @@ export class EvalContext {
 
   /** Returns an empty sink for the result of a function. Every call returns the same one. */
   newValue(): ByteSink {
-    return (this.#sink ??= valueSink(this.budget)).clear();
+    return (this.#sink ??= valueSink(this.budget, VIEWED_BYTES_MIN)).clear();
   }
 
   has(flag: number): boolean {

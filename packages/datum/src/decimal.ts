@@ -64,9 +64,10 @@ export class Decimal {
   /** Sets everything except the words. */
   setLayout(isNegative: boolean, intDigits: number, fracDigits: number, shownFracDigits: number): this {
     this.isNegative = isNegative;
-    this.intDigits = intDigits;
-    this.fracDigits = fracDigits;
-    this.shownFracDigits = shownFracDigits;
+    // A count that was computed from a double would make V8 store the counts of all decimals as doubles.
+    this.intDigits = intDigits | 0;
+    this.fracDigits = fracDigits | 0;
+    this.shownFracDigits = shownFracDigits | 0;
     this.intWords = wordsOf(intDigits);
     this.fracWords = wordsOf(fracDigits);
     return this;

@@ -30,8 +30,9 @@ export class Span {
 
   /** Moves to another range of the same buffer. */
   narrow(start: number, end: number): this {
-    this.start = start;
-    this.end = end;
+    // An offset that was computed from a double would make V8 store the offsets of all spans as doubles.
+    this.start = start | 0;
+    this.end = end | 0;
     return this;
   }
 

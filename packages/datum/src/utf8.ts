@@ -1,17 +1,21 @@
 /** Validates and decodes UTF-8, and converts between character and byte offsets. */
 import { isUtf8 } from 'node:buffer';
-import { i32leAt } from '@tessera/base';
 import { QueryError } from './eval-error.ts';
+import { wordViewOf } from './word-view.ts';
 
 /** For shorter strings, the call to the native validator costs more than it saves. */
 const NATIVE_CHECK_BYTES_MIN = 128;
+/** The highest bit of each byte in a word. */
+export const HIGH_BITS: number = 0x8080_8080 | 0;
 
 /** Returns the offset of the first byte that is not ASCII, or `end`. */
+// HOT
 export function asciiEnd(bytes: Uint8Array, start: number, end: number): number {
+  const view = end - start < 4 ? undefined : wordViewOf(bytes);
   let at = start;
-  for (; at + 4 <= end; at += 4) {
-    const first = (bytes[at] as number) | (bytes[at + 1] as number);
-    if ((first | (bytes[at + 2] as number) | (bytes[at + 3] as number)) >= 0x80) break;
+  if (view !== undefined) {
+    while (at + 4 < end && (view.getInt32(at, true) & HIGH_BITS) === 0) at += 4;
+    if (at + 4 >= end && (view.getInt32(end - 4, true) & HIGH_BITS) === 0) return end;
   }
   while (at < end && (bytes[at] as number) < 0x80) at++;
   return at;
@@ -85,11 +89,12 @@ export function characterStart(bytes: Uint8Array, at: number): number {
 
 /** Counts the characters of valid UTF-8. */
 export function countCharacters(bytes: Uint8Array, start: number, end: number): number {
+  const view = wordViewOf(bytes);
   let continuations = 0;
   let at = start;
   // This counts the bytes 10xxxxxx without a branch.
-  for (; at + 4 <= end; at += 4) {
-    const word = i32leAt(bytes, at);
+  for (; view !== undefined && at + 4 <= end; at += 4) {
+    const word = view.getInt32(at, true);
     continuations += Math.imul(((word & ~(word << 1)) >>> 7) & 0x0101_0101, 0x0101_0101) >>> 24;
   }
   for (; at < end; at++) if (isContinuation(bytes[at])) continuations++;
@@ -97,20 +102,51 @@ export function countCharacters(bytes: Uint8Array, start: number, end: number): 
 }
 
 /** Returns the number of characters. Throws {@link QueryError} if the string is not valid UTF-8. */
+// HOT
 export function checkUtf8(bytes: Uint8Array, start: number, end: number): number {
-  let valid = asciiEnd(bytes, start, end);
-  let count = valid - start;
-  if (isLongAndValid(bytes, valid, end)) return count + countCharacters(bytes, valid, end);
-  while (valid < end) {
-    const character = characterAt(bytes, valid, end);
-    if (character === INVALID) break;
-    const next = valid + widthOf(character);
-    valid = next < end && (bytes[next] as number) < 0x80 ? asciiEnd(bytes, next, end) : next;
-    count += 1 + valid - next;
+  const ascii = asciiEnd(bytes, start, end);
+  return ascii === end ? end - start : ascii - start + checkCharacters(bytes, start, ascii, end);
+}
+
+/** Returns the number of characters from the offset `from` on. */
+function checkCharacters(bytes: Uint8Array, start: number, from: number, end: number): number {
+  const view = end + 3 <= bytes.length ? wordViewOf(bytes) : undefined;
+  const common = view === undefined || end - from > NATIVE_CHECK_BYTES_MIN ? -1 : countCommon(view, from, end);
+  if (common >= 0) return common;
+  const valid = validUtf8End(bytes, from, end);
+  if (valid < end) throw invalidUtf8(bytes, start, valid, end);
+  return countCharacters(bytes, from, end);
+}
+
+/**
+ * Validates and counts characters of up to three bytes, a word at a time and without branches. Each mask has the highest
+ * bit of the bytes of its kind. Returns -1 for invalid bytes, and for the lead bytes whose validity depends on the next
+ * byte: E0, ED, and those of four bytes. It may read three bytes after `end`.
+ */
+// HOT
+function countCommon(view: DataView, start: number, end: number): number {
+  let continuations = 0;
+  let carried = 0;
+  let flaws = 0;
+  for (let at = start; at < end; at += 4) {
+    const word = view.getInt32(at, true) & (-1 >>> (8 * Math.max(0, at + 4 - end)));
+    const leads = word & (word << 1) & HIGH_BITS;
+    const longLeads = leads & (word << 2);
+    const following = (word & HIGH_BITS) ^ leads;
+    flaws |= following ^ (carried | (leads << 8) | (longLeads << 16));
+    carried = (leads >>> 24) | (longLeads >>> 16);
+    // Adding 0x7f sets the highest bit of each byte that is not zero. This finds C0 and C1, and then E0 and ED.
+    flaws |= (leads ^ longLeads) & ~((word & 0x1e1e_1e1e) + 0x7f7f_7f7f);
+    const nibbles = word & 0x0f0f_0f0f;
+    flaws |= longLeads & ((word << 3) | ~((nibbles + 0x7f7f_7f7f) & ((nibbles ^ 0x0d0d_0d0d) + 0x7f7f_7f7f)));
+    continuations += Math.imul(following >>> 7, 0x0101_0101) >>> 24;
   }
-  if (valid === end) return count;
-  const length = wrongLength(bytes.subarray(valid, end));
-  throw new QueryError(`invalid input value: Utf8Error { valid_up_to: ${valid - start}, error_len: ${length} }`);
+  return (flaws | carried) === 0 ? end - start - continuations : -1;
+}
+
+function invalidUtf8(bytes: Uint8Array, start: number, at: number, end: number): QueryError {
+  const length = wrongLength(bytes.subarray(at, end));
+  return new QueryError(`invalid input value: Utf8Error { valid_up_to: ${at - start}, error_len: ${length} }`);
 }
 
 /** Formats the length of an invalid sequence as Rust does. `None` means that the string ends within a character. */

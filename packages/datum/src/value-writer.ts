@@ -9,8 +9,8 @@ import { characterStart } from './utf8.ts';
 const CHUNK_BYTES = 4096;
 
 /** Returns a sink that charges its growth as scratch memory. */
-export function valueSink(budget: Budget): ByteSink {
-  return new ByteSink(undefined, (neededBytes) => {
+export function valueSink(budget: Budget, capacity?: number): ByteSink {
+  return new ByteSink(capacity, (neededBytes) => {
     checkLimit('valueBytes', neededBytes);
     // The sink doubles its capacity, and its previous buffer was already charged.
     budget.allocate(neededBytes);

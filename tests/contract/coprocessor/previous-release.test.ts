@@ -41,6 +41,13 @@ function respond({ openRequest, MemoryRows }: typeof current, { rows, range, req
   }
 }
 
+function* cases(): Generator<readonly [label: string, EdgeCase]> {
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + PLANS; seed++) {
+    yield [`${seed}`, edgeCase(seed)];
+    if (seed % 6 === 0) yield [`${seed}, repetitive`, edgeCase(seed, true)];
+  }
+}
+
 test('coprocessor: results, warnings and errors of every function are those of the previous release', {
   skip,
 }, async (t) => {
@@ -52,8 +59,8 @@ test('coprocessor: results, warnings and errors of every function are those of t
   );
   const succeeded = new Set<string>();
   const different: string[] = [];
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + PLANS && different.length < 20; seed++) {
-    const drawn = edgeCase(seed);
+  for (const [seed, drawn] of cases()) {
+    if (different.length === 20) break;
     const [ours, theirs] = [current, previous].map((side) =>
       JSON.stringify(respond(side, drawn), (_, value) => (typeof value === 'bigint' ? String(value) : value)),
     ) as [string, string];

@@ -9,7 +9,8 @@ import type { EvalType } from '@tessera/datum/field-type';
 import { addInts, asUnsigned, I64_MAX, I64_MIN, type Int, U64_MAX } from '@tessera/datum/int';
 import type { Value } from '@tessera/datum/value';
 import type { RowOrder } from '../columns/row-order.ts';
-import { NULL, type Vector } from '../columns/vector.ts';
+import { scaleOf } from '../columns/scaled-decimal.ts';
+import { NULL, TYPED, type Vector } from '../columns/vector.ts';
 import { type AggregateState, NumberStates, VectorStates } from './aggregate.ts';
 
 // HOT
@@ -95,6 +96,35 @@ export class Extrema extends KeptValues {
     this.#sign = sign;
   }
 
+  /** Takes the values whose doubles alone decide their order. The signs must agree, because an integer may be unsigned. */
+  // HOT
+  addRun(groups: Int32Array | undefined, values: Vector, rows: Int32Array, from: number): number {
+    const { kept } = this;
+    const { states, numbers, extras, mask, kind } = values;
+    if (kept.hasBytes || kept.hasObjects) return from;
+    const sign = this.#sign;
+    const isDecimal = kind === 'Decimal';
+    const isInt = kind === 'Int';
+    for (let n = from; n < rows.length; n++) {
+      const at = (rows[n] as number) & mask;
+      if (states[at] === NULL) continue;
+      const group = groups === undefined ? 0 : (groups[n] as number);
+      const value = numbers[at] as number;
+      const extra = extras[at] as number;
+      if (states[at] !== TYPED) return n;
+      if (kept.states[group] !== NULL) {
+        const old = kept.numbers[group] as number;
+        const oldExtra = kept.extras[group] as number;
+        if (kept.states[group] !== TYPED || (isInt && value < 0 !== old < 0)) return n;
+        if (extra !== oldExtra && (isDecimal ? scaleOf(extra) !== scaleOf(oldExtra) : value === old)) return n;
+        if (!(value * sign > old * sign)) continue;
+      }
+      kept.setNumber(group, value);
+      kept.extras[group] = extra;
+    }
+    return rows.length;
+  }
+
   override add(group: number, values: Vector, at: number, context: EvalContext): void {
     const { kept } = this;
     if (values.isNull(at)) return;
@@ -118,6 +148,13 @@ export class RealSums extends NumberStates {
     const { numbers } = this;
     numbers[2 * group] = (numbers[2 * group] as number) + 1;
     numbers[2 * group + 1] = (numbers[2 * group + 1] as number) + (values.numbers[at] as number);
+  }
+
+  addRun(groups: Int32Array | undefined, values: Vector, rows: Int32Array, from: number): number {
+    const { mask } = values;
+    for (let n = from; n < rows.length; n++)
+      this.add(groups === undefined ? 0 : (groups[n] as number), values, (rows[n] as number) & mask);
+    return rows.length;
   }
 
   override write(group: number, columns: readonly Vector[], offset: number): number {

@@ -8,6 +8,7 @@ import { i32leAt } from '@tessera/datum/byte-source';
 import { CollationKey, collationOf } from '@tessera/datum/collation';
 import { Decimal, WORDS } from '@tessera/datum/decimal';
 import type { EvalType, FieldType } from '@tessera/datum/field-type';
+import { wordViewOf } from '@tessera/datum/word-view';
 import { leaveBuffer, takeBuffer } from './spare-buffers.ts';
 import type { Vector } from './vector.ts';
 
@@ -63,7 +64,8 @@ export class KeyTable {
     let to = this.#end;
     words[to++] = end - start;
     let at = start;
-    for (; at + 4 <= end; at += 4) words[to++] = i32leAt(bytes, at);
+    const view = wordViewOf(bytes);
+    for (; at + 4 <= end; at += 4) words[to++] = view === undefined ? i32leAt(bytes, at) : view.getInt32(at, true);
     let last = 0;
     for (; at < end; at++) last = (last << 8) | (bytes[at] as number);
     words[to++] = last;

@@ -24,7 +24,7 @@ export function takeBuffer(bytes: number): ArrayBuffer {
 export function copyToSpare(bytes: Uint8Array): Uint8Array {
   if (bytes.length < BYTES_MIN || bytes.length > BYTES_MAX) return bytes.slice();
   // A quarter of the buffer is unused at most.
-  const step = 2 ** (29 - Math.clz32(bytes.length));
+  const step = 1 << (29 - Math.clz32(bytes.length));
   const copy = new Uint8Array(takeBuffer(Math.ceil(bytes.length / step) * step), 0, bytes.length);
   copy.set(bytes);
   return copy;

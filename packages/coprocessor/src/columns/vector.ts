@@ -117,7 +117,7 @@ export class Vector {
 
   /** Returns a vector for `size` rows, which are all unset. */
   static take(kind: EvalType, size: number, slab: Slab = COMMON_SLAB): Vector {
-    let vector = size <= POOLED_ROWS_MAX ? spare.pop() : new Vector(kind, 2 ** (32 - Math.clz32(size - 1)));
+    let vector = size <= POOLED_ROWS_MAX ? spare.pop() : new Vector(kind, 1 << (32 - Math.clz32(size - 1)));
     if (vector === undefined || vector.states.length < size) vector = new Vector(kind, size);
     else vector.#reset(kind, size);
     vector.slab = slab;
@@ -135,7 +135,7 @@ export class Vector {
     this.kind = kind;
     this.hasBytes = kind === 'Bytes' || kind === 'Json';
     this.hasObjects = kind === 'Enum' || kind === 'VectorFloat32';
-    this.size = size;
+    this.size = size | 0;
     if (this.hasBytes) this.sources = filled(SOME_SOURCES, size);
     if (this.hasObjects) this.objects = filled(SOME_OBJECTS, size);
   }
@@ -170,8 +170,10 @@ export class Vector {
     return state === NULL;
   }
 
+  /** A small result must be a small integer to V8 too, because it may become an offset (see "Number representations" in DESIGN.md). */
   int(at: number): Int {
     const number = this.numbers[at] as number;
+    if ((number | 0) === number) return number | 0;
     return isExact(number) ? number : bigOfHalves(this.high(at), this.low(at));
   }
 
@@ -331,6 +333,22 @@ export class Vector {
       return this.setBytes(row, from.sources[at] as Uint8Array, from.starts[at] as number, from.ends[at] as number);
     this.numbers[row] = from.numbers[at] as number;
     return this.hasObjects ? this.setObject(row, from.objects[at] as Value) : true;
+  }
+
+  /** Copies the row `origins[i]` to `rows[i]`, for each index. */
+  spread(rows: Int32Array, origins: Int32Array): void {
+    const { states, numbers, extras } = this;
+    const isPlain = !this.hasBytes && !this.hasObjects;
+    for (let i = 0; i < rows.length; i++) {
+      const row = rows[i] as number;
+      const origin = origins[i] as number;
+      if (!isPlain || states[origin] !== TYPED) this.copy(row, this, origin);
+      else {
+        states[row] = TYPED;
+        numbers[row] = numbers[origin] as number;
+        extras[row] = extras[origin] as number;
+      }
+    }
   }
 
   /** Moves the bytes of a string to a slab, so that the row does not keep their buffer alive. */

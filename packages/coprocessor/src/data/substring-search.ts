@@ -1,10 +1,14 @@
 /** Substring search in linear time. `Buffer.indexOf` alone is quadratic for a long, repetitive needle. */
 import type { Span } from '@tessera/datum/span';
+import { HIGH_BITS } from '@tessera/datum/utf8';
+import { wordViewOf } from '@tessera/datum/word-view';
 
 /** A longer needle uses the Knuth-Morris-Pratt algorithm. A shorter one is tried at every position. */
 const SHORT_NEEDLE = 16;
 /** The native search is faster, but a call costs as much as trying this many positions. */
 const NATIVE_DISTANCE = 256;
+
+const EACH_BYTE = 0x0101_0101;
 
 type Units = Uint8Array | Int32Array;
 
@@ -15,15 +19,28 @@ export function indexOfUnits(text: Units, from: number, to: number, needle: Unit
   if (length > to - from) return -1;
   if (length > SHORT_NEEDLE) return searchLong(text, from, to - from, needle, start, length, 1);
   if (length === 0) return from;
-  const first = needle[start];
-  const last =
-    to - length - from > NATIVE_DISTANCE && text instanceof Uint8Array ? from + NATIVE_DISTANCE : to - length;
+  const first = needle[start] as number;
+  const isBytes = text instanceof Uint8Array;
+  const last = isBytes && to - length - from > NATIVE_DISTANCE ? from + NATIVE_DISTANCE : to - length;
+  const view = isBytes ? wordViewOf(text) : undefined;
   for (let at = from; at <= last; at++) {
-    // Unrolled, because one iteration costs more than one comparison.
-    for (; at + 3 <= last; at += 3) if (text[at] === first || text[at + 1] === first || text[at + 2] === first) break;
+    if (view !== undefined) at = skipOthers(view, at, last, first);
     if (text[at] === first && matchesAt(text, at, needle, start, end)) return at;
   }
   return last === to - length ? -1 : searchNatively(text.subarray(last, to), needle.subarray(start, end), last);
+}
+
+/** Returns an offset up to `last` before which there is no such byte. */
+function skipOthers(view: DataView, from: number, last: number, byte: number): number {
+  const pattern = Math.imul(byte, EACH_BYTE);
+  let at = from;
+  for (; at + 4 <= last; at += 4) {
+    // The subtraction borrows first at the first byte that is zero.
+    const word = view.getInt32(at, true) ^ pattern;
+    const zeros = (word - EACH_BYTE) & ~word & HIGH_BITS;
+    if (zeros !== 0) return at + ((31 - Math.clz32(zeros & -zeros)) >> 3);
+  }
+  return at;
 }
 
 function searchNatively(text: Units, needle: Units, offset: number): number {

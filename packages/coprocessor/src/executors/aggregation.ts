@@ -11,8 +11,7 @@ import { Slab } from '@tessera/datum/slab';
 import type * as tipb from '@tessera/proto/tipb';
 import type { Aggregate, GroupStates } from '../aggregates/aggregate.ts';
 import { buildAggregate } from '../aggregates/index.ts';
-import { KeyTable, type KeyWriter, keyWriterOf } from '../columns/key-table.ts';
-import { CACHED_ROWS_MIN, ResultCache } from '../columns/result-cache.ts';
+import { GroupTable } from '../columns/group-table.ts';
 import { RunDetector } from '../columns/run-detector.ts';
 import { ROW_BYTES, rowBytes, SHORT_BYTES_MAX, Vector } from '../columns/vector.ts';
 import { Batch, emptyBatch, firstRows } from '../expression/batch.ts';
@@ -23,10 +22,10 @@ import type { Executor } from './executor.ts';
 const SORTED_ROWS = 1024;
 const SOURCE_ROWS = 512;
 
-/** The work of finding the group of a row for each key, and of updating one state. */
+/** The work of finding the group of a row for each code or sorted key, and of updating one state. */
+const CODE_UNITS = 4;
 const KEY_UNITS = 8;
 const STATE_UNITS = 8;
-const CACHED_KEYS_MAX = 4;
 
 export interface AggregationOptions {
   /** Whether rows with equal keys are consecutive. If so, a group is finished when the next one begins. */
@@ -46,9 +45,7 @@ export class Aggregation implements Executor {
   readonly #keys: readonly Expression[];
   /** Sorted rows are grouped by their runs, and all others by a hash table. */
   readonly #runs: RunDetector | undefined;
-  readonly #table: KeyTable;
-  #cache: ResultCache | undefined;
-  readonly #keyWriters: readonly KeyWriter[];
+  readonly #table: GroupTable | undefined;
   #pageGroups: number;
   /** The number of open groups. For each of them, there is a state of each aggregate and a value of each key. */
   #groups = 0;
@@ -73,8 +70,7 @@ export class Aggregation implements Executor {
     this.#keys = plan.groupBy.map((one) => buildExpression(one, source.schema, this.#context));
     const types = this.#keys.map(({ type }) => type);
     this.#runs = options.isSorted && types.length > 0 ? new RunDetector(types, context.budget) : undefined;
-    this.#table = new KeyTable(context.budget);
-    this.#keyWriters = types.map((type) => keyWriterOf(type.evalType, type));
+    this.#table = options.isSorted || types.length === 0 ? undefined : new GroupTable(types, context.budget);
     this.schema = this.#aggregates.flatMap(({ columns }) => columns).concat(types);
     this.#pageGroups = options.pageGroups;
   }
@@ -92,8 +88,7 @@ export class Aggregation implements Executor {
     if (done > 0 && !isEnd) this.#pageGroups = Math.max(0, this.#pageGroups - done);
     this.#outer.collect(this.#context);
     if (done === 0) return emptyBatch(this.schema, isEnd, isPage);
-    this.#table.clear();
-    this.#cache = undefined;
+    this.#table?.clear();
     const columns = yield* this.#takeGroups(done);
     return new Batch(this.schema, columns, firstRows(done), isEnd, isPage, [...columns]);
   }
@@ -106,14 +101,14 @@ export class Aggregation implements Executor {
     const args = yield* evaluateAll(this.#arguments, context, batch);
     if (keys.length > 0) {
       if (this.#groupOf.length < rows.length) this.#groupOf = new Int32Array(rows.length);
-      const mayCache = this.#runs === undefined && rows.length >= CACHED_ROWS_MIN && keys.length <= CACHED_KEYS_MAX;
-      const isCached = mayCache && (this.#cache ??= new ResultCache(keys.length, budget)).load(keys, rows);
+      const table = this.#table;
+      if (table !== undefined) yield* table.load(keys, rows);
       for (let i = 0; i < rows.length;) {
-        i = this.#findGroups(keys, rows, i, isCached ? this.#cache : undefined);
+        i = table === undefined ? this.#findRuns(keys, rows, i) : this.#findGroups(table, keys, rows, i);
         if (budget.spend(0)) yield;
       }
       this.#runs?.endBatch(keys);
-    } else if (this.#groups === 0) this.#beginGroup(keys, 0, 0);
+    } else if (this.#groups === 0) this.#beginGroup(keys, 0);
     for (let s = 0; s < args.length; s++) {
       for (let i = 0; i < rows.length;) {
         i = this.#update(this.#states[s] as GroupStates, args[s] as Vector, rows, i);
@@ -124,32 +119,32 @@ export class Aggregation implements Executor {
 
   /** Assigns the rows from index `from` on to their groups. Returns the index at which the slice was used up. */
   // HOT
-  #findGroups(keys: readonly Vector[], rows: Int32Array, from: number, cache: ResultCache | undefined): number {
+  #findGroups(table: GroupTable, keys: readonly Vector[], rows: Int32Array, from: number): number {
     const { budget } = this.#context;
-    const table = this.#table;
-    const runs = this.#runs;
     const groupOf = this.#groupOf;
     for (let i = from; i < rows.length; i++) {
-      if (cache !== undefined && (i = cache.fill(groupOf, i)) === rows.length) break;
+      const row = rows[i] as number;
+      const group = table.groupOf(row);
+      if (group === this.#groups) this.#beginGroup(keys, row);
+      groupOf[i] = group;
+      if (budget.spend(CODE_UNITS * keys.length)) return i + 1;
+    }
+    return rows.length;
+  }
+
+  /** Like {@link #findGroups}, for sorted rows. */
+  #findRuns(keys: readonly Vector[], rows: Int32Array, from: number): number {
+    const { budget } = this.#context;
+    const runs = this.#runs as RunDetector;
+    for (let i = from; i < rows.length; i++) {
       const row = rows[i] as number;
       const bytes = rowBytes(keys, row);
       if (bytes > SHORT_BYTES_MAX) checkLimit('argumentBytes', bytes);
-      if (runs === undefined) {
-        for (let k = 0; k < keys.length; k++) {
-          const key = keys[k] as Vector;
-          (this.#keyWriters[k] as KeyWriter)(table, key, row & key.mask);
-        }
-        const group = table.finish(true);
-        if (group === this.#groups) this.#beginGroup(keys, row, table.bytesOf(group));
-        groupOf[i] = group;
-        cache?.learn(i, group);
-      } else {
-        if (!runs.continues(keys, row)) {
-          runs.begin(keys, row);
-          this.#beginGroup(keys, row, 0);
-        }
-        groupOf[i] = this.#groups - 1;
+      if (!runs.continues(keys, row)) {
+        runs.begin(keys, row);
+        this.#beginGroup(keys, row);
       }
+      this.#groupOf[i] = this.#groups - 1;
       if (budget.spend(KEY_UNITS * keys.length + bytes)) return i + 1;
     }
     return rows.length;
@@ -170,12 +165,12 @@ export class Aggregation implements Executor {
     return rows.length;
   }
 
-  #beginGroup(keys: readonly Vector[], row: number, tableBytes: number): void {
+  #beginGroup(keys: readonly Vector[], row: number): void {
     const { budget } = this.#context;
-    let bytes = tableBytes + this.#stateBytes;
+    let bytes = this.#stateBytes;
     for (let k = 0; k < keys.length; k++) bytes += 2 * ROW_BYTES + (keys[k] as Vector).keptBytes(row);
     budget.hold(bytes);
-    budget.spend(ITEM_UNITS * (1 + this.#aggregates.length));
+    budget.spend(ITEM_UNITS * (1 + this.#aggregates.length) + (bytes >> 3));
     this.#heldBytes += bytes;
     this.#lastBytes = bytes;
     const group = this.#groups++;

@@ -6,18 +6,18 @@
 
 import { assert } from '@tessera/base';
 import { type Budget, ITEM_UNITS, type Work } from '@tessera/datum/budget';
-import type { EvalContext } from '@tessera/datum/context';
+import { EvalContext } from '@tessera/datum/context';
 import type { EnumValue } from '@tessera/datum/enum';
 import { QueryError } from '@tessera/datum/eval-error';
 import { ColumnType, type EvalType, FieldType } from '@tessera/datum/field-type';
 import type { Value } from '@tessera/datum/value';
 import * as tipb from '@tessera/proto/tipb';
+import { RepeatedValues } from '../columns/repeated-values.ts';
 import { ROW_BYTES, SHORT_BYTES_MAX, Vector } from '../columns/vector.ts';
 import { functionNamed, functionOf } from '../functions/index.ts';
 import type { Batch } from './batch.ts';
 import { readColumnOffset, readConstant } from './constant.ts';
 import type { FunctionDefinition } from './function.ts';
-import { RepeatedStrings } from './repeated-strings.ts';
 import { RowLoop } from './row-loop.ts';
 
 export interface Expression {
@@ -83,7 +83,14 @@ class Call implements Expression {
   /** The types in which the function takes the arguments. */
   readonly #types: readonly EvalType[];
   readonly #loop: RowLoop;
-  readonly #repeated = new RepeatedStrings();
+  /** The offset of a column whose value alone determines the result, if there is one. */
+  readonly #soleColumn: number | undefined;
+  /** Whether this call or one of its arguments costs more than finding a repeated value. */
+  readonly #isCostly: boolean;
+  /** Present in the outermost costly call over one column, unless its functions have warned. */
+  #repeated: RepeatedValues | undefined;
+  /** The context for distinct rows, whose warnings are discarded. */
+  #trial: EvalContext | undefined;
   /** Whether the result is the same for all rows if the arguments are, and that result once it is known. */
   readonly #isFoldable: boolean;
   #folded: Vector | undefined;
@@ -117,10 +124,59 @@ class Call implements Expression {
       definition.isQuiet === true && this.args.every((arg, i) => arg.isQuiet && arg.type.evalType === this.#types[i]);
     this.decisive = definition.decisive;
     this.#loop = new RowLoop(definition, definition.bind(call), this.#types);
+    // A filter evaluates the operands of AND and OR separately.
+    const isPure = definition.isVolatile !== true && definition.decisive === undefined;
+    this.#soleColumn = isPure ? Call.#soleColumnOf(this.args) : undefined;
+    this.#isCostly = !this.#loop.isCheap || this.args.some((arg) => #isCostly in arg && arg.#isCostly);
+    if (this.#soleColumn === undefined || !this.#isCostly) return;
+    this.#repeated = new RepeatedValues();
+    for (const arg of this.args) if (#repeated in arg) arg.#repeated = undefined;
+  }
+
+  static #soleColumnOf(args: readonly Expression[]): number | undefined {
+    let sole: number | undefined;
+    for (const arg of args) {
+      if (arg.constant !== undefined) continue;
+      const offset = #soleColumn in arg ? arg.#soleColumn : arg.columnOffset;
+      if (offset === undefined || offset !== (sole ??= offset)) return undefined;
+    }
+    return sole;
   }
 
   /** On return, the arguments and their scratch memory are released, and the result remains allocated. */
-  *evaluate(context: EvalContext, batch: Batch): Work<Vector> {
+  evaluate(context: EvalContext, batch: Batch): Work<Vector> {
+    const repeated = this.#repeated;
+    if (repeated?.isPromising(batch.rows) === true) return this.#evaluateDistinct(repeated, context, batch);
+    return this.#evaluateRows(context, batch);
+  }
+
+  /**
+   * Evaluates the first row with each value of the column, and copies its result to the others. The first error is then that
+   * of an evaluation of all rows. Each row would have its own warnings, so after a warning all rows are evaluated.
+   */
+  *#evaluateDistinct(repeated: RepeatedValues, context: EvalContext, batch: Batch): Work<Vector> {
+    const { budget } = context;
+    const { rows, results } = batch;
+    const distinct = repeated.find(yield* batch.column(this.#soleColumn as number, context), rows, budget);
+    if (distinct === undefined) return yield* this.#evaluateRows(context, batch);
+    const scratchBefore = budget.scratchBytes;
+    const trial = (this.#trial ??= new EvalContext(context.config));
+    batch.rows = distinct;
+    const out = yield* this.#evaluateRows(trial, batch);
+    batch.rows = rows;
+    if (trial.warningCount === 0) {
+      out.spread(rows, repeated.origins);
+      budget.spend(2 * rows.length);
+      return out;
+    }
+    trial.takeWarnings();
+    this.#repeated = undefined;
+    budget.scratchBytes = scratchBefore;
+    batch.releaseResults(results.length - 1);
+    return yield* this.#evaluateRows(context, batch);
+  }
+
+  *#evaluateRows(context: EvalContext, batch: Batch): Work<Vector> {
     const { budget } = context;
     if (this.#folded !== undefined) return this.#folded;
     const { rows, results } = batch;
@@ -142,13 +198,7 @@ class Call implements Expression {
     if (isConstant && context.warningCount === warningCount && out.payloadBytes(first) <= SHORT_BYTES_MAX) {
       budget.hold(out.keptBytes(first));
       this.#folded = Vector.constant(out.kind, out.owned(first));
-    } else {
-      const isCached = this.#repeated.appliesTo(vectors, out, rows);
-      const done = isCached
-        ? yield* this.#repeated.evaluate(this.#loop, context, vectors, out, rows)
-        : Number(isConstant);
-      yield* this.#loop.evaluate(context, vectors, out, rows, done);
-    }
+    } else yield* this.#loop.evaluate(context, vectors, out, rows, Number(isConstant));
     budget.scratchBytes -= argumentBytes;
     batch.releaseResults(resultsBefore);
     results.push(out);

@@ -71,6 +71,8 @@ export interface FunctionDefinition extends Required<Shape> {
   readonly takesAll?: boolean;
   /** Whether the function never warns or fails for a row, so that a filter may skip it. */
   readonly isQuiet?: boolean;
+  /** Whether equal arguments can have different results. A function without arguments always counts as such. */
+  readonly isVolatile?: boolean;
   /** For AND and OR: the truth value of one operand that decides the result. */
   readonly decisive?: boolean;
   /** Whether {@link bind} has prepared a constant argument, which is then left out for each row. */
@@ -152,6 +154,9 @@ export function quiet(definition: FunctionDefinition): FunctionDefinition {
   const types = [...definition.args, ...definition.rest];
   return { ...definition, isQuiet: !types.includes('Json') && !types.includes('VectorFloat32') };
 }
+
+/** Marks a function that reads the clock or draws random numbers. */
+export const volatile = (definition: FunctionDefinition): FunctionDefinition => ({ ...definition, isVolatile: true });
 
 /** Defines a comparison by an order. The bits 1, 2 and 4 of `outcomes` are its results for less, equal and greater. */
 export function defineComparison(

@@ -83,6 +83,8 @@ export class RowLoop {
   readonly isOnRows: boolean;
   /** Whether an argument or the result has a variable size. */
   readonly hasPayload: boolean;
+  /** Whether a row costs no more than a few operations on numbers. */
+  readonly isCheap: boolean;
   readonly values: unknown[] = [];
   args: readonly Vector[] = [];
   readonly #loop: typeof loop;
@@ -92,8 +94,8 @@ export class RowLoop {
   /** The arguments whose size differs between rows, and the size of the other ones. */
   #sized: readonly Vector[] = [];
   #constantBytes = 0;
-  /** The scratch memory of the budget before the current row. */
-  #scratchBytes = 0;
+  /** The scratch memory of the budget before the current row. It begins as a double, like its source. */
+  #scratchBytes = Number.NaN;
   /** The work of a row that has yielded. */
   #suspended: Work<unknown> | undefined;
 
@@ -109,8 +111,9 @@ export class RowLoop {
     this.arity = form === 'list' ? -1 : types.length;
     this.#isResultSized = SIZED.has(returns);
     this.hasPayload = this.#isResultSized || types.some((type) => SIZED.has(type));
-    const isCheap = isInPlace || scaled !== undefined || [returns, ...types].every((type) => NUMBERS.has(type));
-    this.#rowUnits = NUMBER_UNITS * types.length + (isCheap && !this.hasPayload ? 1 : ITEM_UNITS);
+    const isPlain = isInPlace || scaled !== undefined || [returns, ...types].every((type) => NUMBERS.has(type));
+    this.isCheap = isPlain && !this.hasPayload;
+    this.#rowUnits = NUMBER_UNITS * types.length + (this.isCheap ? 1 : ITEM_UNITS);
     this.#takesNulls = form === 'nullable';
     this.#loop = loopOf(definition);
   }

@@ -10,7 +10,13 @@ import type { Int } from '@tessera/datum/int';
 import { checkLimit, Limits } from '@tessera/datum/limits';
 import { valueSink } from '@tessera/datum/value-writer';
 import { SHORT_TEXT_BYTES_MAX, writeShortDigest } from '../data/short-digest.ts';
-import { define, defineWithNulls, type FunctionDefinition, type FunctionTable } from '../expression/function.ts';
+import {
+  define,
+  defineWithNulls,
+  type FunctionDefinition,
+  type FunctionTable,
+  volatile,
+} from '../expression/function.ts';
 
 const SHA2 = new Map<Int, string>([
   [0, 'sha256'],
@@ -117,8 +123,10 @@ export const digestFunctions: FunctionTable = {
     if (bytes.length > 0) corrupted(context);
     return 0;
   }),
-  RandomBytes: define(['Int'], 'Bytes', ({ config: { randomU32 } }, count) => {
-    if (count < 1 || count > RANDOM_BYTES_MAX) throw overflow('length', 'random_bytes');
-    return Uint8Array.from({ length: Number(count) }, () => randomU32() & 0xff);
-  }),
+  RandomBytes: volatile(
+    define(['Int'], 'Bytes', ({ config: { randomU32 } }, count) => {
+      if (count < 1 || count > RANDOM_BYTES_MAX) throw overflow('length', 'random_bytes');
+      return Uint8Array.from({ length: Number(count) }, () => randomU32() & 0xff);
+    }),
+  ),
 };

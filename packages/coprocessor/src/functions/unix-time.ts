@@ -14,7 +14,7 @@ import { checkedTime, localSecondsOf } from '@tessera/datum/time-check';
 import { durationOfTime } from '../data/duration-text.ts';
 import { TimeFormatter } from '../data/time-format.ts';
 import { scanTime } from '../data/time-scan.ts';
-import { bound, define, type FunctionTable } from '../expression/function.ts';
+import { bound, define, type FunctionTable, volatile } from '../expression/function.ts';
 import { incorrect, orNull } from './time-null.ts';
 
 /** This is 3001-01-18 23:59:59. */
@@ -86,8 +86,8 @@ export const unixTimeFunctions: FunctionTable = {
       return time && formatter.format(time, layout, context.newValue());
     };
   }),
-  SysDateWithFsp: define(['Int'], 'DateTime', (context, fsp) =>
-    orNull(context, now, context.config.nowMs(), lowBits(fsp, 8)),
+  SysDateWithFsp: volatile(
+    define(['Int'], 'DateTime', (context, fsp) => orNull(context, now, context.config.nowMs(), lowBits(fsp, 8))),
   ),
   SysDateWithoutFsp: define([], 'DateTime', (context) => orNull(context, now, context.config.nowMs(), 0)),
   DateFormatSig: bound(['DateTime', 'Bytes'], 'Bytes', ({ budget }) => {

@@ -278,7 +278,10 @@ class Generator {
   readonly #functions: string[] = [];
   #hashedKinds: EvalType[] = [];
 
-  constructor(seed: number) {
+  readonly #isRepetitive: boolean;
+
+  constructor(seed: number, isRepetitive: boolean) {
+    this.#isRepetitive = isRepetitive;
     this.#state = Math.imul(seed + 1, 0x9e37_79b1);
   }
 
@@ -372,6 +375,10 @@ class Generator {
     const names = FUNCTIONS.get(kind);
     if (depth > 0 && names !== undefined) return this.#call(this.#pick(this.#pick(names)), depth);
     if (this.#below(4) === 0) return this.#constant(kind);
+    // Most calls then depend on a single column.
+    const known = this.#types.findLast((type, i) => i > 0 && type.evalType === kind);
+    if (this.#isRepetitive && this.#types.length > 1 && this.#below(4) > 0)
+      return known === undefined ? this.#constant(kind) : plans.column(known, this.#types.lastIndexOf(known));
     const isEnum = (kind === 'Int' || kind === 'Bytes') && depth < 0 && this.#below(20) === 0;
     const type = this.#type(isEnum ? 'Enum' : kind);
     if (!this.#types.includes(type) || this.#below(2) === 0) this.#types.push(type);
@@ -435,7 +442,7 @@ class Generator {
       }
       case 2: {
         const functions = this.#list(2, () => this.#aggregate());
-        const keys = this.#list(3, () => this.#any(1)).slice(1);
+        const keys = this.#list(this.#isRepetitive ? 5 : 3, () => this.#any(1)).slice(1);
         const outputs = functions.length + functions.filter(({ node }) => node.tp === tipb.ExprType.Avg).length;
         const isSorted = this.#below(3) === 0;
         if (!isSorted) this.#hashedKinds = keys.map(({ type }) => type.evalType);
@@ -465,8 +472,10 @@ class Generator {
     const distinct = Array.from({ length: 1 + this.#below(this.#below(300) === 0 ? 1200 : rowsMax) }, () =>
       this.#types.slice(1).map((type) => this.#value(type)),
     );
-    // Large batches with repeated values reach the caches of results.
-    const repeated = Array.from({ length: this.#below(25) === 0 ? 400 : 0 }, () => this.#pick(distinct));
+    // Large batches with repeated values reach the code that evaluates or groups each value only once.
+    const repeated = Array.from({ length: this.#below(25) === 0 || this.#isRepetitive ? 400 : 0 }, () =>
+      this.#pick(distinct),
+    );
     const rows = [...distinct, ...repeated].map((values, handle) => {
       if (!isIndex) return { key: table.key(handle), value: table.value(values, this.#pick([1, 2, 2])) };
       const key = new ByteSink();
@@ -491,4 +500,5 @@ class Generator {
   }
 }
 
-export const edgeCase = (seed: number): EdgeCase => new Generator(seed).generate();
+/** A repetitive case has hundreds of rows with few distinct values, few columns, and up to four keys of groups. */
+export const edgeCase = (seed: number, isRepetitive = false): EdgeCase => new Generator(seed, isRepetitive).generate();
