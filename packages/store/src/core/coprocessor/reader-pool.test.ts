@@ -71,6 +71,18 @@ test('reader pool: grows with the load within its limit and its memory, and shri
   }
 });
 
+test('reader pool: a short query of several requests starts no further reader, and a long one does', async () => {
+  for (const [quanta, expected] of [
+    [5, 1],
+    [20, 2],
+  ] as const) {
+    const { pool, submit, advance, long } = await openPool(1, 2);
+    for (let i = 0; i < 5; i++) submit('partition', long, quanta);
+    await advance(0);
+    assert.equal(pool.threads, expected);
+  }
+});
+
 test('reader pool: a steady or recurring load keeps its reader, and a single burst or a trickle does not', async () => {
   const { pool, submit, advance, long } = await openPool(0, 1);
   /** Runs a request of `quanta` times 20 ms at each interval, and returns whether the reader has stayed for all. */

@@ -31,8 +31,13 @@ const CACHE_BYTES_MIN = 8 * MIB;
 const CACHE_STEP_BYTES = 16 * MIB;
 /** The typical duration of a slice, for a clock that stands still. */
 export const SLICE_MS = 0.2;
-/** A reader starts after this many slices, or about 0.1 s of work, have lacked one within the window. */
+/** The first reader starts after this many slices, or about 0.1 s of work, have lacked one within the window. */
 const DEMAND_SLICES = 512;
+/**
+ * A further reader starts after about a second of work has competed for the others. It does not relieve the event loop,
+ * and it spends several seconds of CPU time on compiling the evaluator again, which a shorter burst would not repay.
+ */
+const FURTHER_DEMAND_SLICES = 4096;
 const DEMAND_WINDOW_MS = 10_000;
 /**
  * A new reader needs seconds of CPU time to compile the evaluator and to fill its cache. After a single burst, such as an ANALYZE,
@@ -253,7 +258,8 @@ export class ReaderPool {
   #grow(): void {
     const { env, memory: share, config } = this.options;
     const { threadsMin, threadsMax } = config();
-    const isWanted = this.threads < threadsMin || this.#demandSlices >= DEMAND_SLICES;
+    const demandMin = this.threads === 0 ? DEMAND_SLICES : FURTHER_DEMAND_SLICES;
+    const isWanted = this.threads < threadsMin || this.#demandSlices >= demandMin;
     if (!isWanted || this.threads >= threadsMax || this.#starting !== undefined || this.#isClosed) return;
     const bytes = THREAD_BYTES + CACHE_BYTES_MIN;
     if (env.clock.monotonicMs() < this.#backoffUntilMs || share.usedBytes + bytes > share.capBytes) return;
