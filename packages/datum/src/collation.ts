@@ -187,11 +187,12 @@ class WeightCollation extends KeyedCollation implements Collation {
     return (this.#simple ??= new Uint16Array(BMP));
   }
 
-  /** Most strings differ within a prefix of characters that are equal or have one weight, which needs no keys. */
+  /** Most strings are identical, or differ in the weights of two characters after an equal prefix, which needs no keys. */
   override compare(a: Uint8Array, aStart: number, aEnd: number, b: Uint8Array, bStart: number, bEnd: number): number {
     const { all, starts, characters } = this.#weights;
     const aLast = this.#isPadded ? endBeforeSpaces(a, aStart, aEnd) : aEnd;
     const bLast = this.#isPadded ? endBeforeSpaces(b, bStart, bEnd) : bEnd;
+    if (aLast - aStart === bLast - bStart && compareSpans(a, aStart, aLast, b, bStart, bLast) === 0) return 0;
     let i = aStart;
     let j = bStart;
     for (const stop = Math.min(aLast, aStart + SIMPLE_PREFIX_BYTES); i < stop && j < bLast;) {
@@ -202,12 +203,16 @@ class WeightCollation extends KeyedCollation implements Collation {
         if (x >= characters || y >= characters || this.#options.isNarrow === true) break;
         const xAt = starts[x] as number;
         const yAt = starts[y] as number;
-        if (starts[x + 1] !== xAt + 1 || starts[y + 1] !== yAt + 1) break;
-        if (all[xAt] !== all[yAt]) return (all[xAt] as number) - (all[yAt] as number);
+        const xCount = (starts[x + 1] as number) - xAt;
+        const yCount = (starts[y + 1] as number) - yAt;
+        for (let k = 0; k < xCount && k < yCount; k++)
+          if (all[xAt + k] !== all[yAt + k]) return (all[xAt + k] as number) - (all[yAt + k] as number);
+        if (xCount !== yCount) break;
       }
       i += widthOf(x);
       j += widthOf(y);
     }
+    if (i === aLast && j === bLast) return 0;
     return super.compare(a, i, aLast, b, j, bLast);
   }
 
