@@ -211,6 +211,8 @@ async function drawn(mains: readonly string[]): Promise<Row[]> {
     for (const table of drawTables(seed, DRAWN_ROWS)) measured.push(...(await measureDrawn(clusters, table, WINDOWS)));
   }
   printDrawnSummary(measured, mains.length > 1 ? PEER : undefined);
+  for (const { name, query, results } of measured)
+    assert.deepEqual(results.at(-1), results[0], `the results of "${name}" differ: ${query}`);
   if (mains.length === 1) return [];
   return measured.flatMap(({ name, first, later }) => [rowOf(`${name}, first`, first), rowOf(name, later)]);
 }

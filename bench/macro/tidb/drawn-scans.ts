@@ -2,7 +2,7 @@
  * Measures the queries of drawn tables from their first execution on, which follows the load without a pause. Each
  * pass runs all queries of a table once, and the clusters run each query one after the other.
  */
-import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
 import { type Figures, summary } from '../../harness/row.ts';
 import type { DrawnTable } from './drawn-tables.ts';
 import type { SqlCluster } from './sql-cluster.ts';
@@ -17,6 +17,8 @@ export interface DrawnScan {
   readonly first: readonly Figures[];
   /** The median of the other executions. */
   readonly later: readonly Figures[];
+  /** The distinct results of all executions. There should be one. */
+  readonly results: readonly unknown[];
 }
 
 export async function measureDrawn(
@@ -33,24 +35,24 @@ export async function measureDrawn(
     name: `${table.name}: ${form}`,
     query,
     executions: clusters.map((): Figures[] => []),
+    results: [] as unknown[],
   }));
-  const expected = new Map<string, unknown>();
   for (let pass = 0; pass <= laterCount; pass++) {
-    for (const { name, query, executions } of runs) {
+    for (const { query, executions, results } of runs) {
       for (const [side, cluster] of clusters.entries()) {
         const [startUs, startMs] = [cluster.cpuUs, performance.now()];
         const result = await cluster.sql(query);
         const [cpuUsPerOp, tookMs] = [(cluster.cpuUs - startUs) / table.rows, performance.now() - startMs];
         executions[side]?.push({ cpuUsPerOp, opsPerSec: (1000 * table.rows) / tookMs, p50Ms: tookMs, p99Ms: tookMs });
-        assert.deepEqual(result, expected.getOrInsert(name, result), `the results of "${name}" differ: ${query}`);
+        if (!results.some((known) => isDeepStrictEqual(known, result))) results.push(result);
       }
     }
   }
-  return runs.map(({ name, query, executions }) => {
+  return runs.map(({ name, query, executions, results }) => {
     const first = executions.map((own) => summary(own.slice(0, 1)));
     const later = executions.map((own) => summary(own.slice(1)));
     console.log(`${name.padEnd(32)}${cells([first, later].flatMap(shown))}`);
-    return { name, query, first, later };
+    return { name, query, first, later, results };
   });
 }
 
