@@ -18,6 +18,7 @@ const VALUE_UNITS = 6;
 
 const GOLDEN = 0x9e37_79b1;
 const NULL_WORD = -1;
+const NO_ROWS = new Int32Array(0);
 const DOUBLE = new Float64Array(1);
 const DOUBLE_WORDS = new Int32Array(DOUBLE.buffer);
 
@@ -28,8 +29,8 @@ const words = new Int32Array((ROWS_MAX / 2 + 2) * (STRING_BYTES_MAX / 4 + 3));
 // HOT
 export class RepeatedValues {
   /** After a successful search: for each index of the searched rows, a distinct row that has its value. */
-  origins = new Int32Array(0);
-  #distinct = new Int32Array(0);
+  origins: Int32Array = NO_ROWS;
+  #distinct: Int32Array = NO_ROWS;
   #skipsLeft = 0;
   #skips = 1;
 
