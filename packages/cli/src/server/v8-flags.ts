@@ -8,11 +8,16 @@ const SERVER_FLAGS: readonly string[] = [
   // This flag lets the heap double. Flags that only delay the start of marking are harmful: V8 then marks in a single
   // 70 ms pause and discards the compiled code of every class that has no live instance at that time.
   '--heap-growing-percent=100',
-  // These thresholds are a quarter and a fifth of V8's defaults. Code that runs once per Raft entry runs a few hundred
-  // times per second and would otherwise stay unoptimized for minutes. With the default for TurboFan, the first minute
-  // of a bulk load costs less, but updates of a single region cost more.
-  '--invocation-count-for-maglev=100',
-  '--invocation-count-for-turbofan=600',
+  // Most code runs once per request or Raft entry, and would stay unoptimized for minutes with V8's thresholds. Maglev
+  // compiles it for a tenth of TurboFan's CPU time, and it then runs almost as fast, because cache misses dominate.
+  '--invocation-count-for-maglev=50',
+  '--minimum-invocations-after-ic-update=100',
+  // TurboFan takes milliseconds for a function, which only a hot one repays. The iterations of its loops count too.
+  '--invocation-count-for-turbofan=20000',
+  // V8 discards the compiled code of a class that has no live instance in three collections, or in one of the reducer, which
+  // runs after seconds without load. Each burst would warm up again. A store's memory guard collects after a burst instead.
+  '--retain-maps-for-n-gc=1000',
+  '--no-memory-reducer',
   // While thousands of regions elect leaders or a bulk load runs, most objects of a request survive a collection. V8
   // would then allocate them in the old generation permanently, where each keeps its whole request alive.
   '--no-allocation-site-pretenuring',

@@ -28,6 +28,7 @@ class Fixture {
   arenaTrims = 0;
   readonly unusedArenas: number[] = [];
   helperCollections = 0;
+  requestedCollections = 0;
   readonly guard: MemoryGuard;
   readonly caches: Caches = {
     usedBytes: () => this.raftCache + this.blocks,
@@ -60,6 +61,7 @@ class Fixture {
       memory: {
         totalBytes: 1024 * MIB,
         usedBytes: () => this.used,
+        requestCollection: () => void this.requestedCollections++,
         collect: (generation) => {
           if (generation === 'young') return void this.youngCollections++;
           this.used -= this.garbage;
@@ -172,6 +174,18 @@ test('memory guard: unused arenas are trimmed twice a minute, even far below the
   for (let i = 0; i < 300; i++) fixture.later();
   assert.equal(fixture.arenaTrims - before, 2);
   assert.deepEqual([fixture.helperCollections, fixture.guard.collections], [1, 0]);
+});
+
+test('memory guard: a trim requests a collection after the usage has grown, and none at rest', () => {
+  const fixture = new Fixture();
+  const requestsAfter = (grownBytes: number): number => {
+    const before = fixture.requestedCollections;
+    fixture.used += grownBytes;
+    for (let i = 0; i < 450; i++) fixture.later();
+    return fixture.requestedCollections - before;
+  };
+  const steps = [0, 0, 20 * MIB, 20 * MIB, -40 * MIB, 40 * MIB];
+  assert.deepEqual(steps.map(requestsAfter), [1, 0, 0, 1, 0, 1]);
 });
 
 test('memory guard: a collection is repeated only after the usage has grown or the store has released memory', () => {

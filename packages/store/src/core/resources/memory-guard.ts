@@ -42,6 +42,8 @@ const LINE_MS = 60_000;
  * collection of the event loop, so dropped arenas would accumulate with a shorter interval.
  */
 const TRIM_MS = 30_000;
+/** A trim also requests a collection if the usage has grown by this much, because the load may have ended. */
+const TRIM_GROWTH_BYTES = 32 * MIB;
 
 export interface Caches {
   /** Returns the memory that all caches hold. */
@@ -79,6 +81,8 @@ export class MemoryGuard {
   #routineCollections: Disposable | undefined;
   #relievedMs = Number.NEGATIVE_INFINITY;
   #trimmedMs = Number.NEGATIVE_INFINITY;
+  /** The lowest usage at a trim since the last one that requested a collection. */
+  #trimLowBytes = 0;
   #warnedMs = Number.NEGATIVE_INFINITY;
   /** The lowest usage since the last full collection, and since the last one of any kind. */
   #lowBytes = 0;
@@ -131,11 +135,7 @@ export class MemoryGuard {
 
   #sample(): void {
     const { clock } = this.#options;
-    if (clock.monotonicMs() - this.#trimmedMs >= TRIM_MS) {
-      this.#trimmedMs = clock.monotonicMs();
-      // An idle thread collects no garbage, and would keep the arenas that it has flushed or read until it exits.
-      if ((this.#caches?.trimFreeMemtables() ?? 0) > 0 && !this.plan.isGuest) this.#options.collectInHelpers();
-    }
+    if (clock.monotonicMs() - this.#trimmedMs >= TRIM_MS) this.#trim();
     this.#check(0);
     if (this.withheldBytes > 0 && this.usedBytes < this.#nearBytes) {
       this.#withhold(this.withheldBytes - Math.max(MIB, (this.#nearBytes - this.usedBytes) * RETURN_SHARE));
@@ -146,6 +146,18 @@ export class MemoryGuard {
       () => this.#sample(),
       () => this.withheldBytes > 0,
     );
+  }
+
+  /** An idle thread collects no garbage. It would keep the arenas that it has flushed or read, and the buffers of a burst. */
+  #trim(): void {
+    const { clock, memory } = this.#options;
+    this.#trimmedMs = clock.monotonicMs();
+    const hasDropped = (this.#caches?.trimFreeMemtables() ?? 0) > 0;
+    this.#trimLowBytes = Math.min(this.#trimLowBytes, this.usedBytes);
+    if (this.plan.isGuest || (!hasDropped && this.usedBytes < this.#trimLowBytes + TRIM_GROWTH_BYTES)) return;
+    this.#trimLowBytes = this.usedBytes;
+    this.#options.collectInHelpers();
+    memory.requestCollection?.();
   }
 
   /** `reservedBytes` are about to be allocated. */
