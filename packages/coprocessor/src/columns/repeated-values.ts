@@ -7,7 +7,7 @@ import { wordViewOf } from '@tessera/datum/word-view';
 import { NULL, TYPED, type Vector } from './vector.ts';
 
 /** A smaller batch has too few repetitions. The search does not yield, so larger batches and longer strings are left out. */
-const ROWS_MIN = 64;
+const ROWS_MIN = 128;
 const ROWS_MAX = 1024;
 const STRING_BYTES_MAX = 96;
 /** A value whose slot is taken by another one counts as new. With this many slots, that is rare. */
