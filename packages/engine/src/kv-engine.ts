@@ -160,7 +160,7 @@ export interface NearRow {
   value(): Uint8Array;
 }
 
-/** The rows that an MVCC read at timestamp `at` or later finds in a range, for as long as nothing is written there. */
+/** The rows that an MVCC read at timestamp `at` or later finds in a range that has no lock and no later version. */
 export interface Tally extends DataRange {
   readonly at: bigint;
   readonly rows: number;

@@ -90,8 +90,19 @@ export class ChangeSearch {
       if (key !== undefined) {
         if (this.#hasChanged(reader, key)) this.#add(key);
         this.#keys.pop();
-      } else if (this.#scan(reader, part as Part, end)) this.#parts.pop();
+      } else if (!this.#passTally(reader, part as Part) && this.#scan(reader, part as Part, end)) this.#parts.pop();
     }
+    return true;
+  }
+
+  /** Removes the range of a count's tally from the last part. It has no lock, and no version after the tally's timestamp. */
+  #passTally({ snapshot }: MvccReader, part: Part): boolean {
+    const tally = snapshot.findTally?.(part);
+    if (tally === undefined || tally.at > this.#readTs) return false;
+    const before = { ...part, upper: tally.lower };
+    part.lower = tally.upper;
+    if (compareBytes(part.lower, part.upper) >= 0) this.#parts.pop();
+    if (compareBytes(before.lower, before.upper) < 0) this.#parts.push(before);
     return true;
   }
 
