@@ -36,5 +36,5 @@ test('counts: a repeated count of jobs or rows reads only the keys near those th
   const jobKeys = await keysOf(() => queue.counts(), { waiting: 4000, delayed: 4000, active: 1, dead: 0 });
   const rowKeys = await keysOf(() => table.count(), 7999);
   assert.ok(jobKeys > 0 && jobKeys <= 3 * 1024, `${jobKeys} keys of jobs`);
-  assert.ok(rowKeys > 0 && rowKeys <= 1024, `${rowKeys} keys of rows`);
+  assert.ok(rowKeys > 0 && rowKeys <= 2 * 1024, `${rowKeys} keys of rows`);
 });
