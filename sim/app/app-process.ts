@@ -60,6 +60,7 @@ export class AppProcess {
   /** In some runs, no call has a deadline that faults or contention can exceed, so every call must be served. */
   readonly isPatient: boolean;
   readonly timeoutMs: number;
+  readonly maxGcHoldMs: number | undefined;
   /** The causes of failure that concern only this process. */
   readonly causes = new Set<Cause>();
 
@@ -71,6 +72,7 @@ export class AppProcess {
     this.process = new SimProcess(run.scheduler);
     this.isPatient = run.draws.chance('patient application', run.scenario.isDrawn === true ? 0.3 : 0);
     this.timeoutMs = this.isPatient ? PATIENT_CALL_MS : CALL_MS;
+    this.maxGcHoldMs = run.draws.maybe('limit of GC holds', 0.4, [25 * 60_000]);
     if (!this.isPatient) this.causes.add('timeout');
     this.opened = this.attempt(() => site.open(this)).then((answer) => {
       if (answer.kind === 'ok') this.#handle = answer.value;

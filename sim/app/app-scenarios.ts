@@ -1,5 +1,5 @@
 /** The scenarios in which the application's API is the workload. */
-import { type Scenario, TXN } from '../scenarios/scenario.ts';
+import { DEEP_ENGINE, type Scenario, TXN } from '../scenarios/scenario.ts';
 
 const APPLICATION = { ...TXN, load: 'application', stores: [3, 4], callEveryMs: 80 } as const;
 const EMBEDDED = {
@@ -84,14 +84,7 @@ export const APP_SCENARIOS = {
     faultEveryMs: 1000,
     memtableKib: [8, 16],
     thresholdShares: [0.5, 0.9],
-    engine: {
-      compactionsMax: 4,
-      level0CompactionTrigger: 2,
-      levelBaseBytes: 4096,
-      levelSizeFactor: 2,
-      tableBytes: 2048,
-      blockCacheBytes: 4096,
-    },
+    engine: DEEP_ENGINE,
   },
   months: {
     ...APPLICATION,

@@ -3,7 +3,7 @@
 import type { Prng } from '@tessera/base';
 import { CheckFailure } from '../checks/check-failure.ts';
 import type { Load } from '../runner/load.ts';
-import type { PlannedRun } from '../runner/planned-run.ts';
+import { CLIENTS, type PlannedRun } from '../runner/planned-run.ts';
 import type { AppPart, Scenario } from '../scenarios/scenario.ts';
 import type { SharedPlace } from '../world/shared-place.ts';
 import { AppProcess, type Site, type Stalls } from './app-process.ts';
@@ -11,15 +11,18 @@ import { BULK_DRIVER, RAW_DRIVER } from './client-drivers.ts';
 import { Counters } from './counters.ts';
 import { EntryRules } from './entry-rules.ts';
 import { Flashbacks } from './flashbacks.ts';
+import { checkIdleDeadlines } from './idle-deadlines.ts';
 import { Imports } from './imports.ts';
 import { JobLifecycles } from './job-lifecycles.ts';
 import { ENTRY_DRIVERS, TABLE_DRIVER } from './kv-drivers.ts';
 import { LargeTransactions } from './large-transactions.ts';
 import { LockLifecycles } from './lock-lifecycles.ts';
 import { Locks } from './locks.ts';
+import { checkLongRead } from './long-reads.ts';
 import { Migrations } from './migrations.ts';
 import { OrderedCalls } from './ordered-calls.ts';
-import { LAYOUT, type Part, type SplitKey } from './part.ts';
+import { OrderedQueries } from './ordered-queries.ts';
+import { LAYOUT, type Part, type QuietCheck, type SplitKey } from './part.ts';
 import { Queues } from './queues.ts';
 import { RangeCommands } from './range-commands.ts';
 import { ENTRY_SLOTS, Slots, TABLE_SLOTS } from './slots.ts';
@@ -50,6 +53,8 @@ function partsOf(name: AppPart, { load, ages, parts }: Scenario, place: SharedPl
   switch (name) {
     case 'ordered':
       return [...ENTRY_DRIVERS, ...(hasTables ? [TABLE_DRIVER] : [])].map((driver) => new OrderedCalls(driver));
+    case 'queries':
+      return [new OrderedQueries()];
     case 'raw':
       return [new OrderedCalls(RAW_DRIVER)];
     case 'bulk':
@@ -140,6 +145,26 @@ export class Application implements Load {
       if (busy.size > 0 || app.process.paused) return false;
       return (await this.#call(app, part, () => part.finish(app, prng))) === true;
     });
+  }
+
+  /** Runs the drawn checks that need a database without faults and other calls. */
+  async checkQuietly(): Promise<void> {
+    const { draws, scenario, prng } = this.#run;
+    const { isDrawn, isEmbedded, load, parts = [], pds = 1 } = scenario;
+    if (isDrawn !== true || load !== 'application') return;
+    const checks: QuietCheck[] = [];
+    // PD's members have unrelated clocks, by which they measure the TTL of a hold.
+    if (parts.includes('gc') && pds === 1 && draws.chance('long read', 0.3)) checks.push(checkLongRead);
+    if (isEmbedded === true && draws.chance('idle deadlines', 0.4)) checks.push(checkIdleDeadlines);
+    for (const check of checks) {
+      const attempt = async (): Promise<boolean> => {
+        const [app, other] = [this.#processOf(CLIENTS), this.#processOf(CLIENTS + 1)];
+        if (this.#stalls.longUntilMs > this.#run.scheduler.nowMs || !(await app.opened) || !(await other.opened))
+          return false;
+        return (await app.attempt(() => check(app, other, prng))).kind === 'ok';
+      };
+      await this.#run.serveLastCalls({ lastCalls: () => [attempt], checkHistory: () => {} });
+    }
   }
 
   /** Any other violation fails the run as soon as it is seen. */

@@ -41,7 +41,8 @@ export class ClusterSite implements Site {
     const { pds, apiVersion, load } = this.#scenario;
     const env = { ...portsOf(app, this.#internet), disk: new MemoryDisk() };
     const credentials = this.#features.ofClient(app.id);
-    const common = { env, timeoutMs: app.timeoutMs };
+    const { timeoutMs, maxGcHoldMs } = app;
+    const common = { env, timeoutMs, ...(maxGcHoldMs !== undefined && { maxGcHoldMs }) };
     const client = await connect({ ...common, ...credentials, pdEndpoints: pdEndpoints(pds), apiVersion });
     if (load === 'raw' && apiVersion === 1) return { env, client, db: undefined };
     const query = apiVersion === 2 && app.id % 2 === 0 ? '?keyspace=DEFAULT' : '';

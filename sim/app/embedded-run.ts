@@ -35,8 +35,9 @@ export class EmbeddedRun extends PlannedRun {
     site.disk.faults = {};
     site.diskSpeed.fault = undefined;
     // The database may be idle when the last calls arrive.
-    await this.pass(this.draws.pick('quiet ms', [0, 25_000]));
+    await this.pass(this.draws.costly('quiet ms', 0, [0, 25_000]));
     await this.serveLastCalls(application);
+    await application.checkQuietly();
     if (this.scenario.ages === true) await checkAging(this, application, () => [site]);
     const leak = (await this.wait(application.close())) ?? site.disk.openFiles.map((path) => `${path} is open`)[0];
     if (leak !== undefined) throw new CheckFailure('leak', leak);

@@ -65,6 +65,7 @@ export class EmbeddedSite implements Site {
     const db = await open('/data', {
       env,
       timeoutMs: app.timeoutMs,
+      maxGcHoldMs: app.maxGcHoldMs,
       ...(scenario.apiVersion === 2 && { keyspace: 'DEFAULT' }),
       preferAttached: prng.chance(this.owner === undefined ? 0.8 : 0.2),
       storeConfig: {

@@ -2,6 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Prng } from '@tessera/base';
 import { coreOf, Latches } from '@tessera/client/testing/internals';
+import type { Answer } from '../raw/kv.ts';
 import type { AppProcess } from './app-process.ts';
 import { KeyModel } from './key-model.ts';
 import { expectEqual, type Part, type SplitKey } from './part.ts';
@@ -64,13 +65,23 @@ const WRITE_BYTES_MAX = 24_000;
 const calls = new AsyncLocalStorage<{ isBlocked: boolean }>();
 
 /** Records which calls wait for a lock, another transaction or a retry, because only those are exempt from the order. */
-function observeBlocking(app: AppProcess): void {
+export function observeBlocking(app: AppProcess): void {
   const { order } = coreOf(app.db.client);
   order.block = (latch) => {
     const call = calls.getStore();
     if (call !== undefined) call.isBlocked = true;
     Latches.prototype.block.call(order, latch);
   };
+}
+
+/** Starts a call at once, and reports whether it was blocked. It needs {@link observeBlocking}. */
+export async function attemptInOrder<T>(
+  app: AppProcess,
+  start: () => Promise<T>,
+): Promise<{ readonly answer: Answer<T>; readonly isBlocked: boolean }> {
+  const call = { isBlocked: false };
+  const answer = await app.attempt(() => calls.run(call, start));
+  return { answer, isBlocked: call.isBlocked };
 }
 
 export function keysOf(from: number, to: number): number[] {
@@ -152,10 +163,10 @@ export class OrderedCalls implements Part {
   }
 
   async #clear(app: AppProcess, clear: () => Promise<unknown>): Promise<Step> {
-    const call = { isBlocked: false };
-    const { kind } = await app.attempt(() => calls.run(call, clear));
+    const { answer, isBlocked } = await attemptInOrder(app, clear);
+    const { kind } = answer;
     app.run.trace.note(`application ${app.id}: clearing ${this.#driver.name} is ${kind}`);
-    const write = { value: undefined, blockedUntilMs: call.isBlocked ? app.nowMs : undefined };
+    const write = { value: undefined, blockedUntilMs: isBlocked ? app.nowMs : undefined };
     // A call that has failed may have committed some of its batches.
     return (model) => model.write(keysOf(0, this.#driver.keyCount), write, kind === 'ok');
   }
@@ -172,8 +183,7 @@ export class OrderedCalls implements Part {
     const hasTtl = value !== undefined && this.#driver.hasTtl?.(app) === true && prng.chance(0.3);
     const ttlMs = hasTtl ? prng.pick([1000, 6000, 7_200_000]) : undefined;
     const fromMs = app.nowMs;
-    const call = { isBlocked: false };
-    const answer = await app.attempt(() => calls.run(call, () => api.write(keys, value, ttlMs, isLast)));
+    const { answer, isBlocked } = await attemptInOrder(app, () => api.write(keys, value, ttlMs, isLast));
     app.run.trace.note(`application ${app.id}: ${this.#driver.name} ${keys} = ${value?.trimEnd()} is ${answer.kind}`);
     if (answer.kind === 'refused') return undefined;
     const toMs = app.nowMs;
@@ -183,7 +193,7 @@ export class OrderedCalls implements Part {
     // Raw values expire by the clocks of the stores.
     const slackMs = isRaw ? Infinity : app.slackMs(ttlMs ?? 0);
     const expiresMs = ttlMs === undefined ? undefined : ([fromMs + ttlMs - slackMs, toMs + ttlMs + slackMs] as const);
-    const write = { value, expiresMs, isAtomic: !isRaw, blockedUntilMs: call.isBlocked ? toMs : undefined };
+    const write = { value, expiresMs, isAtomic: !isRaw, blockedUntilMs: isBlocked ? toMs : undefined };
     return (model) => model.write(keys, write, answer.kind === 'ok');
   }
 
@@ -234,9 +244,8 @@ async function observe(
   read: () => Promise<Map<number, string | undefined>>,
 ): Promise<Step | undefined> {
   const fromMs = app.nowMs;
-  const call = { isBlocked: false };
-  const answer = await app.attempt(() => calls.run(call, read));
+  const { answer, isBlocked } = await attemptInOrder(app, read);
   const toMs = app.nowMs;
   // Later writes do not wait for a query that is blocked while it finds its rows.
-  return answer.kind === 'ok' && !call.isBlocked ? (model) => model.read(answer.value, fromMs, toMs) : undefined;
+  return answer.kind === 'ok' && !isBlocked ? (model) => model.read(answer.value, fromMs, toMs) : undefined;
 }

@@ -20,6 +20,9 @@ export interface Part {
   splitKey(prng: Prng): SplitKey;
 }
 
+/** A check of two new processes, which runs alone after the final checks of all parts. It may skip time. */
+export type QuietCheck = (app: AppProcess, other: AppProcess, prng: Prng) => Promise<void>;
+
 export const LAYOUT: Layout = new Layout('default');
 /** The prefix of the keys that are written without the key-value API. */
 export const CLIENT_PREFIX = '~app/';

@@ -121,6 +121,12 @@ export class Checkers {
         this.counts.merges++;
         this.#trace.note(`store ${storeId}: region ${source.id} becomes part of ${target.id}`);
       },
+      ingested: ({ id, regionEpoch }, tables) => {
+        const epochs = [regionEpoch, ...tables.map((table) => table.regionEpoch)];
+        const texts = new Set(epochs.map((epoch) => `${epoch?.confVer}.${epoch?.version}`));
+        if (texts.size > 1)
+          this.#failed(new CheckFailure('ingestion', `region ${id} and its file have the epochs ${[...texts]}`));
+      },
       truncationForced: (regionId, index) => {
         this.counts.forcedTruncations++;
         this.#trace.note(`store ${storeId}: region ${regionId} is forced to truncate up to ${index}`);

@@ -8,7 +8,9 @@ import { newEpoch, newPeer, newRegion, type Observer } from '@tessera/raftstore'
 import { CheckFailure } from '../checks/check-failure.ts';
 import { Operators } from '../faults/operators.ts';
 import { DirectKv } from '../raw/direct-kv.ts';
+import { EngineLoad } from '../raw/engine-load.ts';
 import { SPLIT_KEYS, Workload } from '../raw/workload.ts';
+import { type Load, together } from '../runner/load.ts';
 import type { Order } from '../runner/plan.ts';
 import type { DrawnRun } from '../runner/planned-run.ts';
 import { drawSettings } from '../runner/settings.ts';
@@ -34,7 +36,7 @@ function firstRegions(count: number): Region[] {
 }
 
 export class Cluster extends Simulation<SimStore> {
-  protected override readonly workload: Workload;
+  protected override readonly workload: Load;
   readonly #operators = new Operators(this.stores, SPLIT_KEYS);
   readonly #net: SimNet;
   readonly #settings = drawSettings(this.draws, this.scenario);
@@ -47,9 +49,11 @@ export class Cluster extends Simulation<SimStore> {
     const { lateBreaks = 0 } = scenario;
     const faults = { loss: setup.pick(scenario.loss), duplication: setup.pick(scenario.duplication), lateBreaks };
     this.#net = new SimNet(this.scheduler, new Prng(setup.u32()), this.stores, this.links, faults);
-    this.workload = new Workload(new DirectKv(new Prng(setup.u32()), this.stores), scenario);
+    const calls = new Workload(new DirectKv(new Prng(setup.u32()), this.stores, scenario.ingestions), scenario);
     const count = setup.int(scenario.stores[0], scenario.stores[1] + 1);
     for (let id = 1; id <= count; id++) this.#addStore();
+    const loaded = must(this.stores.get(1), 'a cluster has stores');
+    this.workload = scenario.loadsEngine === true ? together(calls, new EngineLoad(this, loaded), 1) : calls;
   }
 
   #addStore(): SimStore {

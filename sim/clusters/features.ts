@@ -107,15 +107,19 @@ export class Features {
 }
 
 export function drawStoreConfig(draws: Draws): Partial<StoreConfig> {
-  return draws.each<StoreConfig>('store', {
-    'pessimistic-txn.pipelined': [true, true, false],
-    'pessimistic-txn.in-memory': [true, true, false],
-    'gc.enable-compaction-filter': [true, false],
-    'resolved-ts.advance-ts-interval': [500, 2000],
-    'storage.flow-control.l0-files-threshold': [4, 20],
-    'storage.flow-control.memtables-threshold': [2, 5],
-    'cdc.min-ts-interval': [200],
-    'log-backup.max-flush-interval': [1000],
-    'log-backup.min-ts-interval': [500],
-  });
+  return draws.each<StoreConfig>(
+    'store',
+    {
+      'pessimistic-txn.pipelined': [true, true, false],
+      'pessimistic-txn.in-memory': [true, true, false],
+      'gc.enable-compaction-filter': [true, false],
+      'resolved-ts.advance-ts-interval': [500, 2000],
+      'storage.flow-control.l0-files-threshold': [4, 20],
+      'storage.flow-control.memtables-threshold': [2, 5],
+      'cdc.min-ts-interval': [200],
+      'log-backup.max-flush-interval': [1000],
+      'log-backup.min-ts-interval': [500],
+    },
+    { 'resolved-ts.advance-ts-interval': 2000 },
+  );
 }

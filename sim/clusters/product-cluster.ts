@@ -256,6 +256,7 @@ export class ProductCluster extends Simulation<ProductStore> {
         ...this.pds,
         ...this.stores.values(),
       ]);
+    await this.#application?.checkQuietly();
     const load = this.#txns;
     if (load === undefined) return;
     for (let second = 0; ; second++) {

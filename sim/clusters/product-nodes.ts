@@ -325,7 +325,10 @@ function both(product: Observer, checks: Observer): Required<Observer> {
       product.split?.(...event);
       checks.split?.(...event);
     },
-    ingested: (...event) => product.ingested?.(...event),
+    ingested: (...event) => {
+      product.ingested?.(...event);
+      checks.ingested?.(...event);
+    },
     splitChecked: (...event) => product.splitChecked?.(...event),
     destroyed: (...event) => {
       product.destroyed?.(...event);

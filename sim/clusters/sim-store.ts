@@ -16,6 +16,7 @@ import {
 } from '@tessera/raftstore';
 import { RawStorage } from '@tessera/storage';
 import type { ServedCall, WireAnswer } from '../raw/raw-calls.ts';
+import { uploadsOn } from '../raw/uploads.ts';
 import { type MachineOptions, SimMachine } from '../world/sim-machine.ts';
 import { leakedMemory } from './scarce-memory.ts';
 import { countSnapshots, type SmallSizes, smallLog, smallLsm } from './small-engines.ts';
@@ -98,6 +99,7 @@ export class SimStore extends SimMachine {
       raftLog,
       transport,
       snapshotDirectory: '/snap',
+      imports: uploadsOn(disk),
       observer,
       config,
       memory: raftMemory(new MemoryBudget(env, this.#options.budgetBytes)),

@@ -22,7 +22,8 @@ export function drawWires(draws: Draws, { delayMs, parts = [] }: Scenario): Wire
   // A link carries one window per round trip. The heartbeats between idle stores need about 1 kB/s, so a smaller window
   // leaves nothing for raft, and its queue grows without bound. Applications write larger values.
   const sizes = parts.length > 0 ? [2000, 8000] : [160, 1000];
-  const windowBytes = draws.maybe('gRPC window', Math.min(...delayMs) >= FAR_MS ? 0 : 0.4, sizes);
+  const share = Math.min(...delayMs) >= FAR_MS ? 0 : draws.costly('share of small windows', 0, [0.4]);
+  const windowBytes = draws.maybe('gRPC window', share, sizes);
   return { windowBytes, unary: draws.chance('unary calls', 0.2) };
 }
 

@@ -458,6 +458,20 @@ export const GUARDS: readonly Guard[] = [
     ],
   },
   {
+    name: 'ingestion-old-epoch',
+    what: 'a file is ingested although the epoch has changed since its proposal',
+    scenario: 'mix',
+    edits: [['if («!sameEpoch(meta.regionEpoch, region.regionEpoch)») return epochNotMatch(meta', 'false']],
+  },
+  {
+    name: 'read-before-apply',
+    what: 'a lease read that waits for apply is released too early',
+    scenario: 'mix',
+    edits: [
+      ['addApplied(read: PendingRead): void {\n    const index = «this.#raft.committed»;', 'this.#raft.committed - 1'],
+    ],
+  },
+  {
     name: 'read-any-epoch',
     what: 'a read that has waited is served although its region has changed',
     scenario: 'mix',
@@ -762,6 +776,116 @@ export const GUARDS: readonly Guard[] = [
     what: 'a rewrite misses the rows that are inserted during it',
     scenario: 'migrations',
     edits: [['if («tracking !== undefined» && after !== undefined', 'false']],
+  },
+  // The engine
+  {
+    name: 'compactions-share-range',
+    what: 'two compactions of overlapping key ranges run concurrently',
+    scenario: 'mix',
+    edits: [['|| «filesOverlap(rangeOf(a), rangeOf(b))»;', 'false']],
+  },
+  {
+    name: 'compactions-share-level',
+    what: 'a compaction takes its files from the output level of a running one',
+    scenario: 'mix',
+    edits: [['«a.level > b.outputLevel» || b.level', 'a.level >= b.outputLevel']],
+  },
+  {
+    name: 'ingested-beneath-merge',
+    what: 'an ingested file is placed in the output level of a running compaction, or below it',
+    scenario: 'mix',
+    edits: [['...«merging».map((one) => deepestAbove(one, file))', '[]']],
+  },
+  {
+    name: 'blob-deleted-early',
+    what: 'a collected blob file is deleted although a snapshot reads it',
+    scenario: 'mix',
+    edits: [
+      [
+        'if (liveBytes === 0) «blobs.delete(number)»;',
+        '(this.#onObsolete(blobs.get(number).file), blobs.delete(number))',
+      ],
+    ],
+  },
+  // GC thresholds and holds
+  {
+    name: 'threshold-not-adopted',
+    what: 'a store receives collected data without the GC threshold of its sender',
+    scenario: 'application',
+    edits: [['«this.threshold.raise(stated)»;', 'undefined']],
+  },
+  {
+    name: 'threshold-not-sent',
+    what: 'a raft stream states the GC threshold only once',
+    scenario: 'application',
+    edits: [['const isStated = «this.#stated.get(stream) === gcThreshold»;', 'this.#stated.has(stream)']],
+  },
+  {
+    name: 'hold-not-renewed',
+    what: 'the GC hold of long work expires with its TTL',
+    scenario: 'embedded',
+    edits: [['«this.#elapsedMs - last.atMs < RENEW_MS») return;', 'true']],
+  },
+  {
+    name: 'hold-limit-in-seconds',
+    what: "a client takes PD's limit of a GC hold for milliseconds",
+    scenario: 'embedded',
+    edits: [['this.#pdLimitMs = «1000 * limitSeconds» ||', 'limitSeconds']],
+  },
+  {
+    name: 'hold-unlimited',
+    what: 'work holds GC back beyond its limit',
+    scenario: 'embedded',
+    edits: [['group.count === 0 || «ageMs >= limitMs»)', 'false']],
+  },
+  // Idle databases
+  {
+    name: 'idle-without-alarm',
+    what: 'an idle database does not wake up for its deadline',
+    scenario: 'embedded',
+    edits: [['if («leftMs < Infinity») this.#wakeAfter', 'false']],
+  },
+  {
+    name: 'idle-consumer-no-deadline',
+    what: 'a consumer does not tell an idle database when its next job is due',
+    scenario: 'embedded',
+    edits: [['return «(this.parts(key)[1] as number) - reader.nowMs»;', 'Infinity']],
+  },
+  {
+    name: 'idle-sweep-no-deadline',
+    what: 'an idle database does not wake up for expired entries and rows',
+    scenario: 'embedded',
+    edits: [['const dueMs = «await sweep.untilDueMs()»;', 'Infinity']],
+  },
+  // The order of calls
+  {
+    name: 'write-joins-query',
+    what: 'a write that makes a row satisfy the condition of an earlier query does not wait for it',
+    scenario: 'embedded',
+    edits: [['({ before, after }) => «[before, after]»)', '[before]']],
+  },
+  {
+    name: 'query-overtakes-write',
+    what: 'a query does not wait for an earlier write that adds a row to its selection',
+    scenario: 'embedded',
+    edits: [['this.narrow(latch, () => «[...found, ...added]»);', 'found']],
+  },
+  {
+    name: 'increment-misses-query',
+    what: 'an increment counts as a write that cannot change what a query selects',
+    scenario: 'embedded',
+    edits: [
+      [
+        'isChanged ||= «values[place] !== undefined»;',
+        'values[place] !== undefined && !(values[place] instanceof Increment)',
+      ],
+    ],
+  },
+  {
+    name: 'write-overtakes-open-query',
+    what: 'a write does not wait for an earlier query without a primary key that selects its row',
+    scenario: 'embedded',
+    edits: [['if («matches(query.parsed.terms, row)») found.add', 'false']],
   },
   // Raw keys and checksums
   {

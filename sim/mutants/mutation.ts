@@ -1,6 +1,6 @@
 /** Mutation testing of the simulator. Every mutant must be detected within a few seeds. */
 import { describeError } from '@tessera/base';
-import { failureKind, replayLine, runOnce } from '../runner/run.ts';
+import { failureKind, replayLine, runOnce, secondsOf } from '../runner/run.ts';
 import type { Mutant } from './mutant.ts';
 import { MUTANTS } from './mutants.ts';
 
@@ -11,9 +11,10 @@ const passed = new Set<string>();
 async function seedsUntilCaught(
   mutant: Mutant,
   seedsMax: number,
-  seconds: number,
+  given: number | undefined,
 ): Promise<{ readonly seeds: number; readonly failure: unknown } | undefined> {
   for (let seed = 1; seed <= seedsMax; seed++) {
+    const seconds = given ?? secondsOf(mutant.scenario, seed);
     const { failure } = await runOnce({ seed, scenario: mutant.scenario, seconds, mutant });
     if (failure === undefined) continue;
     const control = { seed, scenario: mutant.scenario, seconds };
@@ -29,7 +30,7 @@ async function seedsUntilCaught(
 export async function runMutants(
   names: readonly string[] | undefined,
   seedsMax: number,
-  seconds: number,
+  seconds: number | undefined,
   print: (text: string) => void,
 ): Promise<boolean> {
   let alive = 0;

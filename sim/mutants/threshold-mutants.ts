@@ -20,7 +20,7 @@ export const THRESHOLD_MUTANTS: readonly Mutant[] = [
   {
     name: 'raw-reads-overtake',
     what: 'a raw lease read does not wait for committed entries, although no lock covers their keys',
-    scenario: 'slow-apply',
+    scenario: 'mix',
     apply: () =>
       replace(
         RegionKv.prototype,

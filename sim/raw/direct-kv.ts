@@ -2,23 +2,27 @@
  * Clients that call peers without gRPC. An encoded request goes through the raw commands of `storage` on any store that
  * claims it can serve it, including a stale leader or a paused store.
  */
-import { fromUtf8, type Prng, utf8 } from '@tessera/base';
+import { fromUtf8, ignoreFault, type Prng, utf8 } from '@tessera/base';
+import { SSTMeta } from '@tessera/proto/import_sstpb';
 import { Context } from '@tessera/proto/kvrpcpb';
 import { keyInRegion, type RegionError } from '@tessera/storage';
 import type { SimStore } from '../clusters/sim-store.ts';
 import { type Answer, type Page, REFUSED, type ReadMode, type SimKv, UNKNOWN, type WriteMode } from './kv.ts';
 import { BATCH_PUT, DELETE, GET, PUT, type RawCall, SCAN, SWAP } from './raw-calls.ts';
+import { uploadPath, writeTable } from './uploads.ts';
 
 interface Target {
   readonly node: SimStore;
   readonly context: Context;
   /** The region's exclusive end key. Empty means unbounded. */
   readonly endKey: Uint8Array;
+  readonly storeIds: readonly number[];
 }
 
 /** The typical one-way latency of a request or response. */
 const DELAY_MS = 2;
 const ROWS_MAX = 1000;
+const UUID_BYTES = 16;
 
 /** The error fields that all raw responses share. */
 type Raw = { readonly regionError: RegionError | undefined; readonly error?: string };
@@ -29,7 +33,12 @@ export class DirectKv implements SimKv {
   /** The previous target, which is reused to simulate stale routes. */
   #last: Target | undefined;
 
-  constructor(prng: Prng, stores: ReadonlyMap<number, SimStore>) {
+  readonly #ingestions: number;
+  #uploads = 0;
+
+  /** `ingestions` is the share of the blind writes that ingest an SST file. */
+  constructor(prng: Prng, stores: ReadonlyMap<number, SimStore>, ingestions = 0) {
+    this.#ingestions = ingestions;
     this.#prng = prng;
     this.#stores = stores;
   }
@@ -56,12 +65,43 @@ export class DirectKv implements SimKv {
     }
   }
 
-  async put(key: string, value: string | undefined, { atomic = false }: WriteMode): Promise<Answer<void>> {
+  async put(key: string, value: string | undefined, { atomic = false, mayIngest }: WriteMode): Promise<Answer<void>> {
+    if (mayIngest === true && this.#ingestions > 0 && this.#prng.chance(this.#ingestions))
+      return await this.#ingest(key, value);
     const bytes = utf8(key);
     const answer =
       value === undefined
         ? await this.#call(DELETE, { key: bytes, forCas: atomic }, bytes, false)
         : await this.#call(PUT, { key: bytes, value: utf8(value), forCas: atomic }, bytes, false);
+    return answer.kind === 'ok' ? { kind: 'ok', value: undefined } : answer;
+  }
+
+  /** Uploads a file to the members of the region as the target knows them. The region may change before it is applied. */
+  async #ingest(key: string, value: string | undefined): Promise<Answer<void>> {
+    const target = this.#target(utf8(key), false);
+    if (target === undefined) return REFUSED;
+    const { node, context, storeIds } = target;
+    const { regionId, regionEpoch } = context;
+    const uuid = utf8(`${++this.#uploads}`.padStart(UUID_BYTES, '0'));
+    const range = { start: utf8(key), end: utf8(key) };
+    const meta = SSTMeta.decode(SSTMeta.encode({ uuid, cfName: 'default', regionId, regionEpoch, range }));
+    for (const id of storeIds) {
+      const member = this.#stores.get(id);
+      if (member?.up !== true) return REFUSED;
+      try {
+        await writeTable(member.disk, uploadPath(meta), new Map([[`z${key}`, value]]));
+      } catch (error) {
+        ignoreFault(error);
+        return REFUSED;
+      }
+    }
+    const { process, kv } = node;
+    if (process === undefined || kv === undefined) return REFUSED;
+    await process.sleep(DELAY_MS * this.#prng.float(), 'net');
+    const regionError = await new Promise<RegionError | undefined>((written) =>
+      kv.ingest(context, [meta], { written }),
+    );
+    const answer = classifyResponse(node.process === process ? { regionError } : undefined);
     return answer.kind === 'ok' ? { kind: 'ok', value: undefined } : answer;
   }
 
@@ -120,7 +160,8 @@ export class DirectKv implements SimKv {
         context.regionEpoch = peer.region.regionEpoch;
         context.peer = peer.region.peers.find(({ id }) => id === peer.peerId);
         context.replicaRead = replica;
-        found.push({ node, context, endKey: peer.region.endKey });
+        const { endKey, peers } = peer.region;
+        found.push({ node, context, endKey, storeIds: peers.map(({ storeId }) => storeId) });
       }
     }
     this.#last = found.length === 0 ? undefined : this.#prng.pick(found);

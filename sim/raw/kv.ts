@@ -20,6 +20,8 @@ export interface ReadMode {
 export interface WriteMode {
   /** Serializes the write with swaps of the same key. */
   readonly atomic?: boolean;
+  /** Allows an ingestion instead of the write, because no swap uses the key. */
+  readonly mayIngest?: boolean;
   /** Called whenever the write is sent again although an earlier attempt may have taken effect. */
   readonly onResend?: () => void;
 }

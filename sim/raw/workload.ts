@@ -147,7 +147,8 @@ export class Workload implements Load {
   async #put(key: string, value: string | undefined, client: number): Promise<boolean> {
     const call: RegisterCall = { kind: 'write', value: value?.trimEnd(), start: 0, end: OPEN, client };
     this.#history(key).push(call);
-    const { kind } = await this.#call(call, this.#kv.put(key, value, this.#countResends(call)));
+    const mode = { ...this.#countResends(call), mayIngest: REGISTERS.includes(key) };
+    const { kind } = await this.#call(call, this.#kv.put(key, value, mode));
     if (kind === 'refused') this.#forget(key, call);
     return kind === 'ok';
   }

@@ -18,7 +18,7 @@ import { SCENARIOS } from '../scenarios/scenarios.ts';
 import { type Command, HELP, parseCommand, UsageError } from './options.ts';
 import { formatIds } from './plan.ts';
 import { reportCoverage, reportProbes } from './reach.ts';
-import { type RunOptions, type RunResult, replayLine, runOnce } from './run.ts';
+import { type RunOptions, type RunResult, replayLine, runOnce, secondsOf } from './run.ts';
 import { shrink } from './shrink.ts';
 
 const SHRINK_RUNS = 150;
@@ -83,7 +83,8 @@ async function runSeeds(command: RunCommand): Promise<boolean> {
   for (let seed = from; seed < from + seeds && hasTimeLeft(minutes); seed++) {
     for (const scenario of scenarios) {
       runs++;
-      if (!(await runSeed({ seed, scenario, seconds, keep }, command, probes))) failed++;
+      const options = { seed, scenario, seconds: seconds ?? secondsOf(scenario, seed), keep };
+      if (!(await runSeed(options, command, probes))) failed++;
     }
   }
   print(`${runs - failed} of ${runs} runs passed`);

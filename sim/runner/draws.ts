@@ -5,9 +5,12 @@ export class Draws {
   /** The choices so far, for the trace. */
   readonly made = new Map<string, unknown>();
   readonly #run: string;
+  readonly #costlyShare: number;
 
-  constructor(scenario: string, seed: number) {
+  /** The seed picks one of `costlyShares` for {@link costly}. */
+  constructor(scenario: string, seed: number, costlyShares: readonly number[] = [1]) {
     this.#run = `${scenario} ${seed}`;
+    this.#costlyShare = this.pick('share of costly choices', costlyShares);
   }
 
   prng(name: string): Prng {
@@ -29,11 +32,20 @@ export class Draws {
     return this.maybe(name, probability, [true]) ?? false;
   }
 
-  /** Picks a value for each property. */
-  each<T>(group: string, choices: { readonly [K in keyof T]?: readonly T[K][] }): Partial<T> {
-    const entries = Object.entries(choices) as [string, readonly unknown[]][];
-    return Object.fromEntries(
-      entries.map(([key, values]) => [key, this.pick(`${group} ${key}`, values)]),
-    ) as Partial<T>;
+  /**
+   * Picks among values that can multiply the CPU time of a run. Only a share of such choices does so, and the others return
+   * `cheap`. Most seeds thus have a few slow settings, and some have all.
+   */
+  costly<const T>(name: string, cheap: T, values: readonly T[]): T {
+    return this.prng(`cost of ${name}`).chance(this.#costlyShare) ? this.pick(name, values) : this.pick(name, [cheap]);
+  }
+
+  /** Picks a value for each property. Those that are also in `cheap` are {@link costly}. */
+  each<T>(group: string, choices: { readonly [K in keyof T]?: readonly T[K][] }, cheap: Partial<T> = {}): Partial<T> {
+    const draw = ([key, values]: [string, readonly unknown[]]): [string, unknown] => {
+      const name = `${group} ${key}`;
+      return [key, key in cheap ? this.costly(name, cheap[key as keyof T], values) : this.pick(name, values)];
+    };
+    return Object.fromEntries((Object.entries(choices) as [string, readonly unknown[]][]).map(draw)) as Partial<T>;
   }
 }

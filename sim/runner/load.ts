@@ -11,12 +11,12 @@ export interface Load {
   checkHistory(): void;
 }
 
-/** Runs `second` next to `first`, with a third as many calls. */
-export function together(first: Load, second: Load): Load {
+/** Runs `second` next to `first`, with this share of its calls. */
+export function together(first: Load, second: Load, share = 1 / 3): Load {
   return {
     counts: first.counts,
     act(prng, client) {
-      if (prng.chance(1 / 3)) second.act(new Prng(prng.u32()), client);
+      if (prng.chance(share)) second.act(new Prng(prng.u32()), client);
       first.act(prng, client);
     },
     lastCalls: (prng) => [...first.lastCalls(prng), ...second.lastCalls(prng)],

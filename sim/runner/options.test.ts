@@ -12,7 +12,7 @@ test('options: omitted options have their defaults', () => {
     scenarios: ['mix'],
     seeds: 1,
     minutes: undefined,
-    seconds: 20,
+    seconds: undefined,
     keep: undefined,
     twice: false,
     trace: false,
@@ -35,7 +35,7 @@ test('options: given options override the defaults', () => {
   assert.equal(parseCommand(['--help']).kind, 'help');
   assert.deepEqual(parseCommand(['--schedulers', 'days']), { kind: 'schedulers', load: 'days', seeds: 1 });
   const mutants = parseCommand(['--mutants', 'lease-5s,job-any-holder', '--seeds', '3']);
-  assert.deepEqual(mutants, { kind: 'mutants', names: ['lease-5s', 'job-any-holder'], seeds: 3, seconds: 20 });
+  assert.deepEqual(mutants, { kind: 'mutants', names: ['lease-5s', 'job-any-holder'], seeds: 3, seconds: undefined });
 });
 
 test('options: the parts of the mutants have each of them once', () => {

@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { LOAD_NAMES, type LoadName } from '../balance/loads.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
 import { SCENARIOS, type ScenarioName } from '../scenarios/scenarios.ts';
-import { parseIds } from './plan.ts';
+import { parseIds, USUAL_SECONDS } from './plan.ts';
 
 export const HELP = `usage: npm run sim -- [SEED] [options]         runs seeds from SEED (1) on
        npm run sim -- --mutants [NAME,...]    breaks the product on purpose; every mutant must be caught
@@ -16,9 +16,9 @@ export const HELP = `usage: npm run sim -- [SEED] [options]         runs seeds f
        npm run sim -- --list                  scenarios by name
 
   --scenario NAME[,NAME...]|all   where seeds run (mix)
-  --seeds N                       how many; with --mutants: at most for each (1; 40); with --schedulers: their mean
+  --seeds N                       how many; with --mutants: at most for each (1; 200); with --schedulers: their mean
   --minutes N                     for N minutes of CPU time instead
-  --seconds N                     virtual length of the time of trouble (20)
+  --seconds N                     virtual length of the time of trouble (20, or 2 to 20 as a general scenario draws)
   --twice                         runs each seed again in a process of its own: the traces must be equal
   --keep IDS                      only these items of the plan happen, as in 3-7,12
   --trace                         prints what happened
@@ -54,7 +54,7 @@ export type Command =
       readonly kind: 'mutants';
       readonly names: readonly string[] | undefined;
       readonly seeds: number;
-      readonly seconds: number;
+      readonly seconds: number | undefined;
     }
   | {
       readonly kind: 'run';
@@ -62,7 +62,7 @@ export type Command =
       readonly scenarios: readonly ScenarioName[];
       readonly seeds: number;
       readonly minutes: number | undefined;
-      readonly seconds: number;
+      readonly seconds: number | undefined;
       readonly keep: ReadonlySet<number> | undefined;
       readonly twice: boolean;
       readonly trace: boolean;
@@ -89,11 +89,11 @@ export function parseCommand(args: readonly string[]): Command {
   }
   const [first, ...more] = positionals;
   if (more.length > 0) throw new UsageError(`one argument beside the options, not also "${more.join(' ')}"`);
-  const seconds = numberOf('--seconds', values.seconds) ?? 20;
+  const seconds = numberOf('--seconds', values.seconds);
   const seeds = numberOf('--seeds', values.seeds);
   if (values.mutants) {
     const names = first === undefined ? undefined : mutantsOf(first);
-    return { kind: 'mutants', names, seeds: seeds ?? 40, seconds };
+    return { kind: 'mutants', names, seeds: seeds ?? 200, seconds };
   }
   if (values.schedulers) {
     const load = LOAD_NAMES.find((name) => name === first);
@@ -107,7 +107,13 @@ export function parseCommand(args: readonly string[]): Command {
       seeds: seeds ?? 1,
     };
   if (values.copy)
-    return { kind: 'copy', from: numberOf('the seed', first) ?? 1, seeds: seeds ?? 1, seconds, trace: values.trace };
+    return {
+      kind: 'copy',
+      from: numberOf('the seed', first) ?? 1,
+      seeds: seeds ?? 1,
+      seconds: seconds ?? USUAL_SECONDS,
+      trace: values.trace,
+    };
   const minutes = numberOf('--minutes', values.minutes);
   if (values.members) {
     const count = seeds ?? (minutes === undefined ? 1 : Number.POSITIVE_INFINITY);

@@ -90,14 +90,14 @@ export interface Rates {
   readonly callEveryMs: number;
 }
 
-/** The first second is reserved for the initial elections. */
-const QUIET_MS = 1000;
+export const USUAL_SECONDS = 20;
 
-export function drawPlan(rates: Rates, prng: Prng, seconds: number): PlanItem[] {
+/** Nothing happens in the first `quietMs`. */
+export function drawPlan(rates: Rates, prng: Prng, seconds: number, quietMs: number): PlanItem[] {
   const acts: Omit<PlanItem, 'id'>[] = [];
   const draw = (everyMs: number, pool: readonly Act[]): void => {
     if (pool.length === 0) return;
-    for (let atMs = QUIET_MS + prng.float() * everyMs; atMs < seconds * 1000; atMs += 2 * everyMs * prng.float()) {
+    for (let atMs = quietMs + prng.float() * everyMs; atMs < seconds * 1000; atMs += 2 * everyMs * prng.float()) {
       acts.push({ atMs: Math.round(atMs), act: prng.pick(pool), salt: prng.u32() });
     }
   };

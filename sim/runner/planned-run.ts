@@ -31,6 +31,8 @@ export interface DrawnRun extends Omit<RunOptions, 'scenario'> {
 export const CLIENTS = 4;
 /** The virtual time in which a healed database must serve, converge and clean up. */
 export const LIVENESS_MS = 120_000;
+/** A run of stores alone begins before their first elections. */
+const ELECTIONS_MS = 1000;
 const HOUR_MS = 3_600_000;
 
 export abstract class PlannedRun {
@@ -50,7 +52,12 @@ export abstract class PlannedRun {
     this.draws = options.draws;
     this.scenario = options.scenario;
     this.prng = this.draws.prng('run');
-    this.plan = drawPlan(this.scenario, this.draws.prng('plan'), options.seconds);
+    this.plan = drawPlan(
+      this.scenario,
+      this.draws.prng('plan'),
+      options.seconds,
+      this.scenario.product ? 0 : ELECTIONS_MS,
+    );
   }
 
   /** Throws if the run fails. Resolves with a summary that is identical for two runs of the same seed. */

@@ -10,13 +10,19 @@ import { watchCommits } from '../checks/commits.ts';
 import { Cluster } from '../clusters/cluster.ts';
 import { ProductCluster } from '../clusters/product-cluster.ts';
 import { drawScenario } from '../scenarios/draw-scenario.ts';
-import { SCENARIOS } from '../scenarios/scenarios.ts';
+import type { Scenario } from '../scenarios/scenario.ts';
+import { SCENARIOS, type ScenarioName } from '../scenarios/scenarios.ts';
 import { Draws } from './draws.ts';
-import { formatIds, type PlanItem } from './plan.ts';
+import { formatIds, type PlanItem, USUAL_SECONDS } from './plan.ts';
 import type { RunOptions } from './planned-run.ts';
 import { useThresholds } from './thresholds.ts';
 
 export type { RunOptions } from './planned-run.ts';
+
+/** A run of the whole product with all costly choices takes several times as long as one with a few. */
+const COSTLY_SHARES = [0.05, 0.1, 0.1, 0.2, 0.2, 0.4, 1];
+
+const DRAWN_SECONDS = [2, 2, 2, 3, 3, 3, 3, 4, 4, 6, 8, USUAL_SECONDS];
 
 export interface RunResult {
   readonly failure: unknown;
@@ -30,13 +36,21 @@ export interface RunResult {
   readonly probes: ReadonlySet<string>;
 }
 
+/** The length of a run for which none is given. Many short runs find more than a few long ones, but some bugs need time. */
+export function secondsOf(scenario: ScenarioName, seed: number): number {
+  const { isDrawn }: Scenario = SCENARIOS[scenario];
+  return isDrawn === true ? new Draws(scenario, seed).pick('seconds', DRAWN_SECONDS) : USUAL_SECONDS;
+}
+
 export async function runOnce(options: RunOptions): Promise<RunResult> {
   // A run must not depend on those before it in this process.
   forgetTimeouts();
-  const draws = new Draws(options.scenario, options.seed);
-  const scenario = drawScenario(SCENARIOS[options.scenario], draws);
-  const share = draws.pick('share of drawn thresholds', scenario.thresholdShares);
-  using _ = useThresholds(({ name, values }) => draws.maybe(name, share, values));
+  const given: Scenario = SCENARIOS[options.scenario];
+  const draws = new Draws(options.scenario, options.seed, given.isDrawn && given.product ? COSTLY_SHARES : undefined);
+  const scenario = drawScenario(given, draws, options.seconds);
+  const share = draws.costly('share of drawn thresholds', 0.15, scenario.thresholdShares);
+  const isHurried = (name: string): boolean => scenario.hurried?.some((file) => name.includes(`/${file} `)) === true;
+  using _ = useThresholds(({ name, values }) => draws.maybe(name, isHurried(name) ? 0.8 : share, values));
   const run = { ...options, scenario, draws };
   const Kind = scenario.isEmbedded === true ? EmbeddedRun : scenario.product ? ProductCluster : Cluster;
   const cluster = new Kind(run);

@@ -6,6 +6,8 @@ import { describeError, Prng } from '@tessera/base';
 import { isNoSpace } from '@tessera/env';
 import { CheckFailure } from '../checks/check-failure.ts';
 import { Checkers, type StoreView } from '../checks/checkers.ts';
+import { GcThresholds } from '../checks/gc-thresholds.ts';
+import { watchReads } from '../checks/read-indexes.ts';
 import { findUnrest } from '../checks/rest.ts';
 import { FileFaults } from '../faults/file-faults.ts';
 import { Nemesis } from '../faults/nemesis.ts';
@@ -16,7 +18,7 @@ import type { Load } from './load.ts';
 import type { Order, PlanItem } from './plan.ts';
 import { CLIENTS, type DrawnRun, LIVENESS_MS, PlannedRun } from './planned-run.ts';
 
-const REST_CHECK_MS = 5;
+const REST_CHECK_MS = 10;
 
 export abstract class Simulation<Store extends SimMachine & StoreView> extends PlannedRun {
   readonly stores = new Map<number, Store>();
@@ -87,6 +89,8 @@ export abstract class Simulation<Store extends SimMachine & StoreView> extends P
   }
 
   override async run(): Promise<string> {
+    using _thresholds = new GcThresholds(this, this.stores);
+    using _reads = watchReads(this.stores, !this.scenario.product, (failure) => this.fail(failure));
     await this.bringUp();
     this.#watch();
     await this.followPlan((item) => this.#act(item));

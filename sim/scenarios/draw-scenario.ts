@@ -4,7 +4,7 @@
  */
 import type { Draws } from '../runner/draws.ts';
 import type { Fault, Order, Weights } from '../runner/plan.ts';
-import { APP_PARTS, type AppPart, type Scenario } from './scenario.ts';
+import { APP_PARTS, type AppPart, DEEP_ENGINE, type Scenario } from './scenario.ts';
 
 /** A cluster must survive any combination of these faults. */
 const FAULTS: readonly Fault[] = [
@@ -58,8 +58,13 @@ function drawWeights<T extends string>(draws: Draws, acts: readonly T[], probabi
   return Object.fromEntries(drawn.filter(([, weight]) => weight !== undefined));
 }
 
-export function drawScenario(given: Scenario, draws: Draws): Scenario {
-  if (given.isDrawn !== true) return given;
+/** A shorter run gets as many faults and operators as one of this length. */
+const DENSE_BELOW_SECONDS = 6;
+
+export function drawScenario(named: Scenario, draws: Draws, seconds: number): Scenario {
+  if (named.isDrawn !== true) return named;
+  const scale = Math.min(1, seconds / DENSE_BELOW_SECONDS);
+  const given = { ...named, faultEveryMs: scale * named.faultEveryMs, orderEveryMs: scale * named.orderEveryMs };
   const memoryDenials = draws.maybe('memory denials', given.product ? 0.25 : 0, [0.05, 0.2]) ?? 0;
   if (given.isEmbedded === true) return drawEmbedded({ ...given, memoryDenials }, draws);
   const { product } = given;
@@ -77,28 +82,46 @@ export function drawScenario(given: Scenario, draws: Draws): Scenario {
     orders: { split: 1, ...drawWeights(draws, product ? PRODUCT_ORDERS : STORE_ORDERS, 0.7) },
     orderEveryMs: given.orderEveryMs * draws.pick('interval of operators', [0.25, 0.5, 1]),
   };
-  return product ? drawProduct(scenario, draws) : scenario;
+  if (product) return drawProduct(scenario, draws);
+  // No other store has a copy of the engine's own workload, and an upload may be the last copy of a write.
+  return damage === undefined ? drawEngineWork(scenario, draws) : scenario;
+}
+
+function drawEngineWork(given: Scenario, draws: Draws): Scenario {
+  const scenario = { ...given, ingestions: draws.pick('share of ingestions', [0, 0.1, 0.5]) };
+  if (!draws.chance('workload of the engine', 0.35)) return scenario;
+  return { ...scenario, loadsEngine: true, ...(draws.chance('deep engine', 0.8) && { engine: DEEP_ENGINE }) };
+}
+
+/** A store would otherwise use a new safe point only after 25 seconds. */
+function gcFiles(load: Scenario['load'], parts: readonly AppPart[]): string[] {
+  return load === 'collector' || parts.includes('gc') ? ['gc-worker.ts', 'gc-holds.ts'] : [];
 }
 
 function drawEmbedded(scenario: Scenario, draws: Draws): Scenario {
   const apiVersion = draws.pick('API version', [1, 2]);
   const faults = { kill: 1, ...drawWeights(draws, EMBEDDED_FAULTS, 0.5) };
-  return { ...scenario, apiVersion, faults, parts: drawParts(draws, 'application', apiVersion) };
+  const parts = drawParts(draws, 'application', apiVersion);
+  return { ...scenario, apiVersion, faults, parts, hurried: ['idle-mode.ts', ...gcFiles('application', parts)] };
 }
 
 function drawProduct(scenario: Scenario, draws: Draws): Scenario {
   const { load } = scenario;
-  const pds = draws.pick('PD members', [1, 1, 3]);
+  const pds = draws.costly('PD members', 1, [1, 3]);
   // The other workloads send requests without a keyspace, or watch raw keys as only API V1 does.
   const apiVersion = load === 'raw' || load === 'application' ? draws.pick('API version', [1, 2]) : 1;
+  const parts = drawParts(draws, load, apiVersion);
+  const [storesMin] = scenario.stores;
   return {
     ...scenario,
+    stores: draws.costly('stores', [storesMin, storesMin], [scenario.stores]),
     pds,
     apiVersion,
     faults: { ...scenario.faults, ...(pds > 1 && drawWeights(draws, ['pd-clock'], 0.5)) },
     merges: draws.chance('merges', 0.5),
-    parts: drawParts(draws, load, apiVersion),
-    ...(draws.chance('store groups', 0.05) && { stores: [6, 8], storeGroupSize: 4 }),
+    parts,
+    hurried: gcFiles(load, parts),
+    ...(draws.chance('store groups', 0.02) && { stores: [6, 8], storeGroupSize: 4 }),
   };
 }
 
@@ -109,12 +132,13 @@ function drawParts(draws: Draws, load: Scenario['load'], apiVersion: 1 | 2): App
   // API V1 cannot mix raw and transactional keys.
   const parts: AppPart[] = [...(!isRaw || apiVersion === 2 ? APP_PARTS : [])];
   if (isRaw || apiVersion === 2) parts.push('raw');
+  const share = draws.costly('share of further workloads', 0.2, [1]);
   if (load !== 'application')
-    return parts.filter((part) => draws.chance(`workload ${part}`, part === 'raw' ? 0.7 : 0.1));
+    return parts.filter((part) => draws.chance(`workload ${part}`, share * (part === 'raw' ? 0.7 : 0.1)));
   // The other workloads are checked against all their versions, and some have tables.
-  parts.push('migrations');
+  parts.push('migrations', 'queries');
   // A flashback needs its history until it has been resumed.
   const history = draws.pick('use of the history', ['gc', 'gc', 'flashbacks']);
-  const first = draws.pick('first workload', APP_PARTS);
-  return [history, ...parts.filter((part) => part === first || draws.chance(`workload ${part}`, 0.5))];
+  const first = draws.pick('first workload', parts);
+  return [history, ...parts.filter((part) => part === first || draws.chance(`workload ${part}`, share / 2))];
 }

@@ -29,7 +29,7 @@ export type LoadName =
 
 /** The parts of the workload `application`. */
 export const APP_PARTS = ['ordered', 'bulk', 'imports', 'ranges', 'slots', 'counters', 'locks', 'queues'] as const;
-export type AppPart = (typeof APP_PARTS)[number] | 'raw' | 'gc' | 'migrations' | 'flashbacks';
+export type AppPart = (typeof APP_PARTS)[number] | 'raw' | 'gc' | 'migrations' | 'flashbacks' | 'queries';
 
 export interface Scenario extends Rates {
   readonly about: string;
@@ -78,6 +78,12 @@ export interface Scenario extends Rates {
   readonly memoryDenials?: number;
   /** The possible shares of the product's thresholds that get a drawn value (`runner/thresholds.ts`). */
   readonly thresholdShares: readonly number[];
+  /** The source files whose thresholds most seeds draw, because their intervals are longer than a run. */
+  readonly hurried?: readonly string[];
+  /** The share of the blind writes that ingest an SST file. Store-only runs. Default 0. */
+  readonly ingestions?: number;
+  /** Adds the workload of `raw/engine-load.ts`. Store-only runs. */
+  readonly loadsEngine?: boolean;
   /** Lets the seed also draw the faults, operators, topology and further workloads (`draw-scenario.ts`). */
   readonly isDrawn?: boolean;
   /** Overrides the drawn options of the engine. */
@@ -112,6 +118,16 @@ export const BASE: Omit<Scenario, 'about' | 'faults'> = {
   duplication: [0, 0.02, 0.1],
   delayMs: [2, 10, 40],
 };
+
+/** An engine with many levels and a tiny cache, whose compactions run concurrently. */
+export const DEEP_ENGINE = {
+  compactionsMax: 4,
+  level0CompactionTrigger: 2,
+  levelBaseBytes: 4096,
+  levelSizeFactor: 2,
+  tableBytes: 2048,
+  blockCacheBytes: 4096,
+} as const satisfies Partial<LsmOptions>;
 
 /** CPU stalls and starvation as the only faults. */
 export const STALLS = {

@@ -30,6 +30,10 @@ test('simulator: detects a call that succeeds although it must fail, and one tha
   assert.match(simulate('--mutants job-any-holder,read-rejected --seeds 20 --seconds 4'), /unexplained error/);
 });
 
+test('simulator: the general workloads reach an early read, a stale ingestion and a blob file under a snapshot', () => {
+  simulate('--mutants read-before-apply,ingestion-old-epoch,blob-deleted-early --seeds 30');
+});
+
 test('simulator: a history has a dependency cycle under snapshot isolation', () => {
   assert.match(simulate('--mutants not-serializable --seeds 10 --seconds 4'), /dependency cycle/);
 });

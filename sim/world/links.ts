@@ -11,11 +11,12 @@ interface Link {
 
 /** A few messages take this many times longer, so that later ones overtake them. */
 const STRAGGLER = 20;
+const MACHINES_MAX = 2 ** 15;
 
 export class Links {
   readonly #scheduler: Scheduler;
   readonly #prng: Prng;
-  readonly #links = new Map<string, Link>();
+  readonly #links = new Map<number, Link>();
   readonly #names = new Map<number, { readonly to: number; readonly untilMs: number }>();
   #slowLookups = { byMs: 0, untilMs: 0 };
   /** The usual message latency is uniformly distributed up to this value. */
@@ -32,7 +33,7 @@ export class Links {
   }
 
   #link(from: number, to: number): Link {
-    const key = `${from}>${to}`;
+    const key = from * MACHINES_MAX + to;
     let link = this.#links.get(key);
     if (link === undefined) {
       link = { cutUntilMs: 0, slowUntilMs: 0, slowMs: 0 };

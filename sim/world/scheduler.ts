@@ -15,9 +15,21 @@ const EVENTS_AT_ONCE_MAX = 200_000;
 
 const { tasks } = createNodeEnv({ log: silentLogger });
 
-/** Waits for a macrotask of the real event loop, by which time all microtasks have run. */
+/** Macrotasks are queued in advance, because each iteration of the real event loop makes a system call. */
+const MACROTASKS_AT_ONCE = 64;
+const waiting: (() => void)[] = [];
+let macrotasks = 0;
+
+function runMacrotask(): void {
+  macrotasks--;
+  waiting.shift()?.();
+}
+
+/** Waits for a real macrotask, by which time all microtasks have run and unhandled rejections have been reported. */
 function settled(): Promise<void> {
-  return new Promise((resolve) => tasks.defer(resolve));
+  if (macrotasks <= waiting.length)
+    for (; macrotasks < waiting.length + MACROTASKS_AT_ONCE; macrotasks++) tasks.defer(runMacrotask);
+  return new Promise((resolve) => waiting.push(resolve));
 }
 
 export class Scheduler {
