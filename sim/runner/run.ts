@@ -20,9 +20,7 @@ import { useThresholds } from './thresholds.ts';
 export type { RunOptions } from './planned-run.ts';
 
 /** A run of the whole product with all costly choices takes several times as long as one with a few. */
-const COSTLY_SHARES = [0.05, 0.1, 0.1, 0.2, 0.2, 0.4, 1];
-
-const DRAWN_SECONDS = [2, 2, 2, 3, 3, 3, 3, 4, 4, 6, 8, USUAL_SECONDS];
+const COSTLY_SHARES = [0.05, 0.05, 0.05, 0.1, 0.1, 0.1, 0.2, 0.2, 0.3, 0.5, 1];
 
 export interface RunResult {
   readonly failure: unknown;
@@ -39,7 +37,9 @@ export interface RunResult {
 /** The length of a run for which none is given. Many short runs find more than a few long ones, but some bugs need time. */
 export function secondsOf(scenario: ScenarioName, seed: number): number {
   const { isDrawn }: Scenario = SCENARIOS[scenario];
-  return isDrawn === true ? new Draws(scenario, seed).pick('seconds', DRAWN_SECONDS) : USUAL_SECONDS;
+  if (isDrawn !== true) return USUAL_SECONDS;
+  const draws = new Draws(scenario, seed);
+  return draws.maybe('long run', 0.1, [6, 10, USUAL_SECONDS]) ?? draws.pick('seconds', [2, 3, 4]);
 }
 
 export async function runOnce(options: RunOptions): Promise<RunResult> {
