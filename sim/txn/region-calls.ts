@@ -54,6 +54,7 @@ export class RegionCalls {
   readonly #token: string | undefined;
   readonly #addresses = new Map<GrpcClient, string>();
   readonly #stores = new Map<number, GrpcClient>();
+  readonly #closing = new AbortController();
 
   constructor(env: ClientEnv, client: Client, token: string | undefined) {
     this.#token = token;
@@ -62,6 +63,7 @@ export class RegionCalls {
   }
 
   close(): void {
+    this.#closing.abort();
     for (const store of this.#stores.values()) store.close();
     this.#stores.clear();
   }
@@ -95,7 +97,9 @@ export class RegionCalls {
   ): Promise<Sent<R>> {
     let again = false;
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      if (attempt > 0) await sleep(this.env.clock, WAIT_MS * attempt);
+      // `sleep` rejects only when it is aborted.
+      if (attempt > 0) await sleep(this.env.clock, WAIT_MS * attempt, this.#closing.signal).catch(() => {});
+      if (this.#closing.signal.aborted) break;
       const route = await this.#route(key).catch(() => undefined);
       if (route === undefined) continue;
       const context = { ...route.context, ...more, isRetryRequest: again };
