@@ -4,6 +4,7 @@
  */
 import { describeError, TesseraError } from '@tessera/base';
 import { type SnapshotTooOldError, TransactionError, type WriteConflictError } from '@tessera/client';
+import { FENCE_LOST } from '@tessera/codec/error-texts';
 import { PdError } from '@tessera/pd-client';
 import type { Act } from '../runner/plan.ts';
 import { CheckFailure } from './check-failure.ts';
@@ -15,6 +16,8 @@ export type Cause =
   | 'disk error'
   /** The caller's timeouts are shorter than faults and contention can last, or time has jumped. */
   | 'timeout'
+  /** All clocks have skipped minutes or more, which ends every lease. */
+  | 'time jump'
   | 'abort'
   | 'close'
   | 'gc'
@@ -111,6 +114,8 @@ function isExplained(error: unknown, causes: ReadonlySet<Cause>): boolean {
     case 'Backup:Refused':
       return isExplained(error.cause, causes);
     case 'Client:Refused':
+      // A range command begins again only a few times after its fence has lapsed.
+      if (FENCE_LOST.isIn(error.message) && has('time jump')) return true;
       return error.cause instanceof PdError ? isExplained(error.cause, causes) : has('disk error');
     case 'Client:SnapshotTooOld': {
       const { ts = 0n, safePoint = 0n } = (error as SnapshotTooOldError).details;

@@ -87,6 +87,7 @@ export abstract class PlannedRun {
   /** Advances all clocks at once. Any call may then time out, and an embedded database collects its old versions. */
   skip(ms: number): void {
     this.causes.add('timeout');
+    this.causes.add('time jump');
     if (this.scenario.isEmbedded === true) this.causes.add('gc');
     this.scheduler.skip(ms);
   }
