@@ -1,5 +1,5 @@
 /** Work that stays open for many minutes must hold GC back for that time, and no longer. */
-import { CLIENT_HOLD_TTL_SECONDS } from '@tessera/codec';
+import { CLIENT_HOLD_TTL_SECONDS, composeTimestamp } from '@tessera/codec';
 import type { AppProcess } from './app-process.ts';
 import { keysOf } from './ordered-calls.ts';
 import { CLIENT_PREFIX, expect, type QuietCheck } from './part.ts';
@@ -39,7 +39,8 @@ const WORKS: readonly Work[] = [
 export const checkLongRead: QuietCheck = async (app, other, prng) => {
   const { pd } = other.client;
   app.run.causes.add('gc');
-  const fromTs = await pd.getTimestamp();
+  // A hold may also cover work that began up to a second earlier.
+  const fromTs = (await pd.getTimestamp()) - composeTimestamp(1100, 0);
   const end = await prng.pick(WORKS)(app);
   const toTs = await pd.getTimestamp();
   const awaitHold = async (isWanted: boolean, when: string): Promise<void> => {

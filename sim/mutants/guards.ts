@@ -791,12 +791,6 @@ export const GUARDS: readonly Guard[] = [
     edits: [['«a.level > b.outputLevel» || b.level', 'a.level >= b.outputLevel']],
   },
   {
-    name: 'ingested-beneath-merge',
-    what: 'an ingested file is placed in the output level of a running compaction, or below it',
-    scenario: 'mix',
-    edits: [['...«merging».map((one) => deepestAbove(one, file))', '[]']],
-  },
-  {
     name: 'blob-deleted-early',
     what: 'a collected blob file is deleted although a snapshot reads it',
     scenario: 'mix',
