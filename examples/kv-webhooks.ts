@@ -9,6 +9,6 @@ const ids = [];
 for (const customer of ['acme', 'acme', 'globex']) ids.push(await hooks.enqueue('paid', { group: customer }));
 
 let sent = 0;
-hooks.consume((job) => `${job.group} #${++sent}`);
+hooks.consume((job) => `${job.group} #${++sent}`, { concurrency: 2 });
 console.log((await Promise.all(ids.map((id) => hooks.result(id)))).join()); // acme #1,acme #3,globex #2
 await db.close();
