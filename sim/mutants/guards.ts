@@ -467,9 +467,7 @@ export const GUARDS: readonly Guard[] = [
     name: 'read-before-apply',
     what: 'a lease read that waits for apply is released too early',
     scenario: 'mix',
-    edits: [
-      ['addApplied(read: PendingRead): void {\n    const index = «this.#raft.committed»;', 'this.#raft.committed - 1'],
-    ],
+    edits: [['const index = «this.#raft.committed»;\n    const last = this.#behind', 'this.#raft.committed - 1']],
   },
   {
     name: 'read-any-epoch',
