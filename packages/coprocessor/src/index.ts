@@ -10,6 +10,7 @@ export {
   type CoprocessorResult,
   type CoprocessorRun,
   countResponse,
+  fallbackTsOf,
   openRequest,
   openStream,
   RequestType,

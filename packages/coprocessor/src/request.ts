@@ -57,6 +57,21 @@ function stepped(runSlice: SliceRunner): CoprocessorRun {
   };
 }
 
+/**
+ * Returns the timestamp inside a payload, which applies if the request has none of its own. It is 0 for an invalid payload, which
+ * {@link openRequest} then rejects.
+ */
+export function fallbackTsOf(type: number, data: Uint8Array): bigint {
+  try {
+    if (type === RequestType.analyze) return decodeMessage(tipb.AnalyzeReq, data).startTsFallback ?? 0n;
+    if (type === RequestType.checksum) return decodeMessage(tipb.ChecksumRequest, data).startTsFallback ?? 0n;
+    return decodeMessage(tipb.DAGRequest, data).startTsFallback ?? 0n;
+  } catch (thrown) {
+    if (thrown instanceof QueryError) return 0n;
+    throw thrown;
+  }
+}
+
 /** Throws {@link QueryError} if the request is invalid or not supported. */
 export function openRequest(type: number, data: Uint8Array, options: DagOptions): CoprocessorRun {
   const { ranges } = options;

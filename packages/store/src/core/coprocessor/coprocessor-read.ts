@@ -4,6 +4,7 @@
  */
 
 import { compareEncoded, encodeBytes, txnDataKey } from '@tessera/codec';
+import { fallbackTsOf } from '@tessera/coprocessor';
 import { Reservation } from '@tessera/env';
 import type * as coprocessor from '@tessera/proto/coprocessor';
 import type { KeyRange } from '@tessera/proto/coprocessor';
@@ -36,6 +37,11 @@ function prepareRanges(
   env: Parameters<typeof txn.prepareRanges>[3],
 ): KeyErrorInit | undefined {
   return txn.prepareRanges(dataRangesOf(ranges), startTs, context, env);
+}
+
+/** Older clients send the timestamp only inside the payload. */
+export function completeTimestamp(request: coprocessor.Request): void {
+  if (request.startTs === 0n) request.startTs = fallbackTsOf(request.tp, request.data);
 }
 
 /** With a `sink`, the returned command serves one streaming request. */

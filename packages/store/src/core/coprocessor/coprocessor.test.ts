@@ -104,6 +104,17 @@ test('coprocessor: a plan reads the snapshot at its timestamp, as a unary call a
   assert.deepEqual(values(answer.value.data), [49]);
 });
 
+test('coprocessor: the timestamp inside a payload applies if the request has none', async () => {
+  const data = tipb.DAGRequest.encode({ ...tipb.DAGRequest.decode(plan(true)), startTsFallback: 15n });
+  assert.deepEqual(values((await client.unary(Tikv.Coprocessor, ask(0n, { data }))).data), [50]);
+  assert.deepEqual(values((await client.unary(Tikv.Coprocessor, ask(30n, { data }))).data), [49]);
+  const checksum = { tp: 105, data: tipb.ChecksumRequest.encode({ startTsFallback: 15n }) };
+  const summed = await client.unary(Tikv.Coprocessor, ask(0n, checksum));
+  assert.equal(Number(tipb.ChecksumResponse.decode(summed.data).totalKvs), 100);
+  const invalid = await client.unary(Tikv.Coprocessor, ask(0n, { data: new Uint8Array([255]) }));
+  assert.match(invalid.otherError, /cannot decode 1 bytes/);
+});
+
 test('coprocessor: a response reports the rows and bytes that were read', async () => {
   const { execDetailsV2 } = await client.unary(Tikv.Coprocessor, ask(15n));
   const { processedVersions, processedVersionsSize, totalVersions } = execDetailsV2?.scanDetailV2 ?? assert.fail();

@@ -47,7 +47,8 @@ export class PushDown {
   }
 
   run(txn: TxnStorage, request: coprocessor.Request, reply: Answer): void {
-    this.#withCode(reply, ({ coprocessorRead }) => {
+    this.#withCode(reply, ({ completeTimestamp, coprocessorRead }) => {
+      completeTimestamp(request);
       this.#read ??= coprocessorRead(this.#dependencies);
       const read = this.#read;
       runWithTasks((one, answer) => txn.read(read, one, answer), this.#dependencies, request, reply);
@@ -56,7 +57,10 @@ export class PushDown {
 
   /** Sends messages to `sink`. `reply` receives the final response, which is either an error or empty. */
   stream(txn: TxnStorage, request: coprocessor.Request, sink: StreamSink, reply: Answer): void {
-    this.#withCode(reply, ({ coprocessorRead }) => txn.read(coprocessorRead(this.#dependencies, sink), request, reply));
+    this.#withCode(reply, ({ completeTimestamp, coprocessorRead }) => {
+      completeTimestamp(request);
+      txn.read(coprocessorRead(this.#dependencies, sink), request, reply);
+    });
   }
 
   #withCode(reply: Answer, use: (code: Loaded) => void): void {
