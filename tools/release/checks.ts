@@ -127,6 +127,6 @@ export const CHECKS: readonly Check<Program>[] = [
   script('members', 'sim -- --members $SEED --minutes 5'),
   script('copy', 'sim -- --copy $SEED --seeds 20'),
   ...Array.from({ length: SIMULATOR_PARTS }, (_, i) =>
-    script(`simulator-${i + 1}`, 'sim -- $SEED --scenario all --seconds 8 --minutes 5 --no-shrink'),
+    script(`simulator-${i + 1}`, 'sim -- $SEED --scenario all --minutes 5 --no-shrink'),
   ),
 ];
