@@ -103,7 +103,7 @@ test('memory guard: near the mark a large entry cache is emptied, a small one is
 test('memory guard: caches give way when memory is reserved, without waiting for a sample, and grow back', () => {
   const fixture = new Fixture();
   const { limitBytes } = fixture.budget;
-  for (let bytes = 0; bytes <= limitBytes - 8 * MIB; bytes += 8 * MIB) {
+  for (let bytes = 0; bytes <= limitBytes - 12 * MIB; bytes += 4 * MIB) {
     assert.ok(fixture.work.tryResize(bytes));
     const { blocks, raftEntries, freeMemtables } = fixture.sizes;
     assert.equal(bytes + blocks + raftEntries + freeMemtables, limitBytes);
@@ -134,7 +134,8 @@ test('memory guard: memory that no share explains is withheld from the caches an
   assert.ok(fixture.guard.withheldBytes > 0);
   assert.equal(fixture.budget.freeBytes, freeBytes - fixture.guard.withheldBytes);
   fixture.later(60_000);
-  assert.deepEqual([fixture.budget.freeBytes, fixture.sizes.blocks], [0, 8 * MIB]);
+  assert.equal(fixture.budget.freeBytes, 0);
+  assert.deepEqual(fixture.sizes, { blocks: 8 * MIB, raftEntries: 4 * MIB, freeMemtables: 0 });
   fixture.used = HIGH / 2;
   fixture.later(5000);
   assert.deepEqual([fixture.budget.freeBytes, fixture.sizes.blocks], [freeBytes, plan.parts.blockCache]);

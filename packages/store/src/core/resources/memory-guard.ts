@@ -35,6 +35,8 @@ const RETURN_SHARE = 1 / 8;
 const KEPT_SHARE = 1 / 2;
 /** With a smaller block cache, a store spends most of its time on cache misses. */
 const CACHE_BYTES_MIN = 8 * MIB;
+/** With a smaller entry cache, the entries of running writes are read back from disk before they are sent or applied. */
+const RAFT_CACHE_BYTES_MIN = 4 * MIB;
 /** The minimum interval between two warnings. */
 const LINE_MS = 60_000;
 /**
@@ -250,7 +252,7 @@ export class MemoryGuard {
     const { budget, plan } = this.#options;
     const spareBytes = Math.max(0, budget.limitBytes - this.withheldBytes - budget.usedBytes);
     const blocksMin = Math.min(CACHE_BYTES_MIN, this.#blockCacheBytes);
-    const raftEntries = Math.min(plan.parts.raftEntries, Math.max(0, spareBytes - blocksMin));
+    const raftEntries = Math.min(plan.parts.raftEntries, Math.max(RAFT_CACHE_BYTES_MIN, spareBytes - blocksMin));
     const blocks = Math.min(this.#blockCacheBytes, Math.max(blocksMin, spareBytes - raftEntries));
     this.#caches?.resize({ blocks, raftEntries, freeMemtables: Math.max(0, spareBytes - raftEntries - blocks) });
   }
