@@ -101,7 +101,7 @@ export class LsmEngine implements KvEngine {
     this.#wal = parts.wal;
     this.health = new Health(parts.options.log, parts.options.stopped);
     this.cache = new BlockCache(parts.options.blockCacheBytes, parts.options.detachedBytesMin);
-    const pool = new BlockBufferPool(this.#snapshots);
+    const pool = new BlockBufferPool(this.#snapshots, this.cache);
     this.inlineReader = new InlineBlockReader(this.cache, pool);
     this.#loads = new Loads(this.cache, pool, () => parts.options.tasks.long.yield(), parts.options.shares?.blockReads);
     this.#view = new LiveView(parts.options, parts.versions, parts.wal, () => this.#changed());

@@ -59,3 +59,17 @@ it('buffer pool: a buffer of several megabytes is not kept', () => {
   const buffer = pool.lend(5 * 1024 * 1024);
   assert.ok(pool.take(5 * 1024 * 1024) !== buffer);
 });
+
+it('buffer pool: keeps at most half the capacity of a cache that has shrunk', () => {
+  const MIB = 1024 * 1024;
+  const cache = { capacityBytes: 256 * MIB };
+  const pool = new BlockBufferPool({ last: 0, oldest: Number.POSITIVE_INFINITY }, cache);
+  const reused = (): number => {
+    const buffers = Array.from({ length: 12 }, (): DataView => new DataView(new ArrayBuffer(MIB)));
+    for (const buffer of buffers) pool.leave(buffer);
+    return buffers.filter(() => buffers.includes(pool.take(MIB))).length;
+  };
+  assert.equal(reused(), 12);
+  cache.capacityBytes = 8 * MIB;
+  assert.equal(reused(), 4);
+});

@@ -22,6 +22,8 @@ const WAITING_MAX = 512; // DRAWN: 8
 const SEARCHED_MAX = 64;
 /** Half of the external memory growth that triggers a V8 garbage collection. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
+/** A store that is short of memory shrinks its cache, and the pool follows. */
+const CACHE_SHARE_MAX = 1 / 2;
 /** A few larger buffers would fill the pool, with memory that the store's budget does not record. */
 const BUFFER_BYTES_MAX = WAITING_BYTES_MAX / 8;
 
@@ -43,6 +45,7 @@ export interface SnapshotNumbers {
 // HOT
 export class BlockBufferPool {
   readonly #snapshots: SnapshotNumbers | undefined;
+  readonly #cache: { readonly capacityBytes: number } | undefined;
   /** Released buffers, oldest first. */
   readonly #waiting: DataView[] = [];
   /** For each buffer, the number of the last snapshot that may reference it. */
@@ -50,8 +53,9 @@ export class BlockBufferPool {
   #waitingBytes = 0;
 
   /** Without `snapshots`, the pool cannot know when a buffer is free, so it reuses none. */
-  constructor(snapshots?: SnapshotNumbers) {
+  constructor(snapshots?: SnapshotNumbers, cache?: { readonly capacityBytes: number }) {
     this.#snapshots = snapshots;
+    this.#cache = cache;
   }
 
   /** Returns an uninitialized buffer of `bytes` bytes or slightly more. */
@@ -79,7 +83,9 @@ export class BlockBufferPool {
     this.#waiting.push(buffer);
     this.#seenBy.push(this.#snapshots.last);
     this.#waitingBytes += buffer.byteLength;
-    while (this.#waiting.length > WAITING_MAX || this.#waitingBytes > WAITING_BYTES_MAX) this.#remove(0);
+    const cacheBytes = this.#cache?.capacityBytes ?? Number.POSITIVE_INFINITY;
+    const bytesMax = Math.min(WAITING_BYTES_MAX, Math.max(BUFFER_BYTES_MAX, cacheBytes * CACHE_SHARE_MAX));
+    while (this.#waiting.length > WAITING_MAX || this.#waitingBytes > bytesMax) this.#remove(0);
   }
 
   #remove(index: number): DataView {
