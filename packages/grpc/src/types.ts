@@ -41,6 +41,8 @@ export interface ServerCall {
   /** The `authorization` header, or an empty string if it is absent. */
   readonly authorization: string;
   readonly peerAddress: string;
+  /** The same object for all calls of a connection, as a key for what they share. */
+  readonly connection: object;
   /** The common name of the verified client certificate, or undefined if there is none. */
   readonly peerCommonName: string | undefined;
   /** Monotonic time of the read event that brought the call. */

@@ -83,7 +83,7 @@ export abstract class CommandReply implements Reply<object>, RequestWork, SlowSo
     if (metrics.sources.takes()) this.source = request.context?.requestSource ?? '';
   }
 
-  /** The class in which the requests of the same stream wait, so that a flood delays only its own client. */
+  /** The class in which the requests of the same stream or connection wait, so that a flood delays only its own client. */
   get queue(): WorkClass | undefined {
     return undefined;
   }

@@ -60,6 +60,24 @@ test('resource groups: a flood in one group does not delay another once PD has t
   }
 });
 
+test('resource groups: without groups, a flood of unary calls does not delay those of another connection', async () => {
+  const cluster = new TestCluster();
+  try {
+    await cluster.startPd();
+    await cluster.startStore();
+    const [flood, steady] = [cluster.client(), cluster.client()];
+    const get = (client: typeof flood) => client.unary(Tikv.RawGet, { context: cluster.context(), key: utf8('k') });
+    await Promise.all([get(flood), get(steady)]);
+    let answered = 0;
+    const calls = Array.from({ length: 5000 }, () => get(flood).then(() => answered++));
+    await get(steady);
+    assert.ok(answered < 1000, `${answered} calls went first`);
+    await Promise.all(calls);
+  } finally {
+    await cluster.close();
+  }
+});
+
 test('resource groups: a keyspace has its own groups in addition to those of the cluster', () => {
   const { clock, tasks } = createMemoryEnv({});
   const takers = new Map<string, (pairs: readonly unknown[]) => void>();

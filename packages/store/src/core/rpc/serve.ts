@@ -67,8 +67,8 @@ class WaitingCommand implements Admissible {
 
   run(waited: boolean): void {
     if (waited) this.#reply.begins(this.#context.clock.monotonicMs());
-    // The client may have repeated the write on another connection, and overwritten the key since.
-    if (waited && this.#command.isRaw && this.#reply.isAbandoned) this.refuse();
+    // Nobody needs an abandoned read. The client may have repeated a raw write elsewhere, and overwritten the key since.
+    if (waited && (this.#command.reads || this.#command.isRaw) && this.#reply.isAbandoned) this.refuse();
     else continueRequest(this.#reply, () => this.#command.run(this.#context, this.#request, this.#reply));
   }
 

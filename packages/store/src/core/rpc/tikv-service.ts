@@ -6,7 +6,7 @@
  * here.
  */
 import { EMPTY_BYTES } from '@tessera/base';
-import type { MemoryAccount } from '@tessera/env';
+import type { MemoryAccount, WorkClass } from '@tessera/env';
 import { type GrpcServerApi, releaseCopies, type ServerCall, Status } from '@tessera/grpc';
 import {
   BroadcastTxnStatusResponse,
@@ -30,14 +30,26 @@ const CLUSTER_MISMATCH = 'the cluster id of the request does not match the TiKV 
 const LOCK_WAIT_INFO = REQUEST_TYPES.indexOf('get_lock_wait_info');
 const HEALTH_FEEDBACK = REQUEST_TYPES.indexOf('get_health_feedback');
 
+/** Returns the class in which the calls of a connection wait. */
+type QueueOf = (call: ServerCall) => WorkClass;
+
 class UnaryReply extends CommandReply {
   readonly #call: ServerCall;
+  readonly #queueOf: QueueOf;
   /** The size of the request while its reservation includes copies of it, and 0 afterwards. */
   #copiedBytes: number;
 
-  constructor(call: ServerCall, command: Command, request: ContextRequest, context: ServiceContext, sizeBytes: number) {
+  constructor(
+    call: ServerCall,
+    command: Command,
+    request: ContextRequest,
+    context: ServiceContext,
+    sizeBytes: number,
+    queueOf: QueueOf,
+  ) {
     super(command, request, context);
     this.#call = call;
+    this.#queueOf = queueOf;
     this.#copiedBytes = sizeBytes;
   }
 
@@ -48,6 +60,10 @@ class UnaryReply extends CommandReply {
 
   protected override get responseAccount(): MemoryAccount | undefined {
     return this.#call.responseAccount;
+  }
+
+  override get queue(): WorkClass {
+    return this.#queueOf(this.#call);
   }
 
   override get receivedMs(): number {
@@ -86,6 +102,9 @@ class UnaryReply extends CommandReply {
 
 export function registerTikvService(server: GrpcServerApi, context: ServiceContext): void {
   const { metrics, clusterId, storeId, forwarder } = context;
+  const queues = new WeakMap<object, WorkClass>();
+  const queueOf: QueueOf = ({ connection }) =>
+    queues.getOrInsertComputed(connection, () => context.tasks.short.subclass(1));
   for (const command of [...RAW_COMMANDS, ...TXN_COMMANDS]) {
     server.unary(command.method, (call, bytes) => {
       metrics.begin(call.receivedMs);
@@ -98,7 +117,7 @@ export function registerTikvService(server: GrpcServerApi, context: ServiceConte
       }
       // Reading headers is expensive, so check for forwarding only if the request's context names another store.
       if (request.context?.peer?.storeId !== storeId && forwarder.unary(call, bytes)) return;
-      serve(context, command, request, new UnaryReply(call, command, request, context, bytes.length));
+      serve(context, command, request, new UnaryReply(call, command, request, context, bytes.length, queueOf));
       if (command.reads) releaseCopies(call.memory, bytes.length);
     });
   }
