@@ -142,6 +142,22 @@ for (const [name, { result, change, prepare }] of Object.entries(COMMANDS)) {
       assert.deepEqual(await read(client, [...INSIDE, 'a', 'z']), [...inside, 'slow', 'slow']);
     }));
 
+  for (const delayMs of [7000, 12_000]) {
+    test(`range fence: the ${name} completes if a pass over its regions takes ${delayMs} ms`, (t) =>
+      simulate(async (simulation, open) => {
+        const client = (await split(open)).client();
+        const command = await prepare(client, simulation, open);
+        for (const method of ['fenceRange', 'scanRangeLocks'] as const) {
+          const original = TxnStorage.prototype[method] as (...args: unknown[]) => void;
+          t.mock.method(TxnStorage.prototype, method, function (this: unknown, ...args: unknown[]) {
+            void simulation.sleep(delayMs).then(() => original.apply(this, args));
+          });
+        }
+        await command(client);
+        assert.deepEqual(await read(client), AFTER);
+      }));
+  }
+
   test(`range fence: the ${name} that is killed before its first change blocks only its lease, and stays without effect`, (t) =>
     simulate(async (simulation, open) => {
       const cluster = await split(open);

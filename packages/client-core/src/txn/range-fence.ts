@@ -31,6 +31,8 @@ const { Hold, Renew, Seal, Persist, Abandon, Complete } = RangeFenceStep_Kind;
 
 /** The writers that a killed command has stopped then continue within the default timeout of a call. */
 const LEASE_MS_MIN = 10_000; // DRAWN: 3000
+/** A renewal begins when the last one has ended, and must end within that one's lease. This leaves a margin of two. */
+const LEASE_PASSES = 4;
 /** Healthy commits end within this time. For slower ones, the command waits without stopping any other writer. */
 const DRAIN_MS = 1000; // DRAWN: 20
 /** The lease ends the fence anyway. */
@@ -48,6 +50,13 @@ export interface FenceRequest {
   readonly isGarbage?: boolean | undefined;
   /** Returns the limits of one step, or of one wait for transactions and other commands. */
   operation(): Operation;
+}
+
+/** What the attempts of a command know about its speed. */
+interface Pace {
+  readonly beganMs: number;
+  /** The time that the last step took to reach all regions. It is long if they are many, distant or overloaded. */
+  passMs: number;
 }
 
 /** The store cannot order a range command with transactions. */
@@ -70,11 +79,11 @@ export async function withRangeFence<T>(
   request: FenceRequest,
   work: (fence: RangeFence) => Promise<T>,
 ): Promise<T> {
-  const beganMs = context.env.clock.monotonicMs();
+  const pace = { beganMs: context.env.clock.monotonicMs(), passMs: 0 };
   let waiting = request.operation();
   let [ownerTs] = await Promise.all([context.timestamp(waiting), checkStores(context, waiting)]);
   for (let lapses = 0; ; ownerTs = await context.timestamp(waiting)) {
-    const fence = new RangeFence(context, request, ownerTs, beganMs);
+    const fence = new RangeFence(context, request, ownerTs, pace);
     try {
       if (!(await fence.hold(waiting))) continue;
       const result = await work(fence);
@@ -106,7 +115,7 @@ export async function holdRanges(
   const { env, router, background } = context;
   const [ownerTs] = await Promise.all([context.timestamp(operation), checkStores(context, operation)]);
   const request = { command: RangeCommand.Transaction, ranges, operation: () => operation };
-  const fence = new RangeFence(context, request, ownerTs, env.clock.monotonicMs());
+  const fence = new RangeFence(context, request, ownerTs, { beganMs: env.clock.monotonicMs(), passMs: 0 });
   const release = (): void => {
     timer.cancel();
     void background.run('release a fence', () => fence.abandon());
@@ -146,10 +155,12 @@ export class RangeFence {
   readonly ownerTs: bigint;
   readonly #context: TxnContext;
   readonly #request: FenceRequest;
-  readonly #beganMs: number;
+  readonly #pace: Pace;
   readonly #extensions = new SerialQueue();
   /** All regions have held the fence without a gap, and will until this timestamp. */
   #confirmedTs = 0n;
+  /** The length of the last lease. */
+  #leaseMs = 0;
   #changeTs = 0n;
   #hasChanged = false;
   #isReleased = false;
@@ -157,11 +168,11 @@ export class RangeFence {
   /** Set by a flashback that changes definitions of tables. The reads that it has overtaken then fail. */
   revertsTables = false;
 
-  constructor(context: TxnContext, request: FenceRequest, ownerTs: bigint, beganMs: number) {
+  constructor(context: TxnContext, request: FenceRequest, ownerTs: bigint, pace: Pace) {
     this.#context = context;
     this.#request = request;
     this.ownerTs = ownerTs;
-    this.#beganMs = beganMs;
+    this.#pace = pace;
   }
 
   get isSealed(): boolean {
@@ -195,11 +206,13 @@ export class RangeFence {
     this.#confirmedTs = this.#leaseAfter(this.ownerTs);
     await this.#send(this.#step(Hold, this.#confirmedTs), operation);
     const maxTs = await this.#context.timestamp(operation);
-    const patienceMs = Math.min(Math.max(DRAIN_MS, this.#elapsedMs / 4), LEASE_MS_MIN / 2);
-    if (await this.#drain(maxTs, clock.monotonicMs() + patienceMs, operation)) {
-      if (this.#request.command !== RangeCommand.Transaction) this.#renewLater();
-      return true;
+    if (this.#request.command !== RangeCommand.Transaction) {
+      this.#checkLease(maxTs, operation);
+      this.#renewLater();
     }
+    // The scan for locks is another pass, which does not count against the transactions.
+    const patienceMs = Math.min(Math.max(DRAIN_MS, this.#elapsedMs / 4), LEASE_MS_MIN / 2) + this.#pace.passMs;
+    if (await this.#drain(maxTs, clock.monotonicMs() + patienceMs, operation)) return true;
     await this.abandon();
     await this.#drain(maxTs, Number.POSITIVE_INFINITY, operation);
     return false;
@@ -210,7 +223,7 @@ export class RangeFence {
     this.#timer?.cancel();
     this.#hasChanged = true;
     const { name, limits } = this.#request.operation();
-    const timeoutMs = Math.max(limits.timeoutMs, LEASE_MS_MIN);
+    const timeoutMs = Math.max(limits.timeoutMs, LEASE_MS_MIN, LEASE_PASSES * this.#pace.passMs);
     await this.#send(this.#step(Complete, 0n), this.#context.operation(name, { timeoutMs }));
     this.#isReleased = true;
   }
@@ -220,21 +233,24 @@ export class RangeFence {
     if (this.#isReleased) return;
     this.#isReleased = true;
     this.#timer?.cancel();
-    const operation = this.#context.operation('release a fence', { timeoutMs: ABANDON_TIMEOUT_MS });
+    const timeoutMs = Math.max(ABANDON_TIMEOUT_MS, 2 * this.#pace.passMs);
+    const operation = this.#context.operation('release a fence', { timeoutMs });
     await this.#send(this.#step(Abandon, 0n), operation).catch(ignoreFault);
   }
 
   get #elapsedMs(): number {
-    return this.#context.env.clock.monotonicMs() - this.#beganMs;
+    return this.#context.env.clock.monotonicMs() - this.#pace.beganMs;
   }
 
   /** A long command renews less often, because each renewal is a raft entry in all its regions. */
-  get #leaseMs(): number {
-    return Math.ceil(Math.min(Math.max(LEASE_MS_MIN, this.#elapsedMs / 4), FENCE_LEASE_MS_MAX));
+  #leaseAfter(ts: bigint): bigint {
+    const wantedMs = Math.max(LEASE_MS_MIN, this.#elapsedMs / 4, LEASE_PASSES * this.#pace.passMs);
+    this.#leaseMs = Math.ceil(Math.min(wantedMs, FENCE_LEASE_MS_MAX));
+    return ts + composeTimestamp(this.#leaseMs, 0);
   }
 
-  #leaseAfter(ts: bigint): bigint {
-    return ts + composeTimestamp(this.#leaseMs, 0);
+  #checkLease(now: bigint, { name }: Operation): void {
+    if (now > this.#confirmedTs) throw new RequestRejectedError(`${name}: ${FENCE_LOST.text}`);
   }
 
   #step(kind: RangeFenceStep_Kind, leaseTs: bigint): RangeFenceStepInit {
@@ -251,7 +267,11 @@ export class RangeFence {
       const kind = this.#hasChanged && command !== RangeCommand.Import && !isGarbage ? Persist : Renew;
       await this.#extend(kind).finally(() => this.#renewLater());
     };
-    this.#timer = router.backoffs.setTimer(this.#leaseMs / 4, () => void background.run('renew a fence', renew));
+    const spareMs = Math.max(0, this.#leaseMs - (LEASE_PASSES - 1) * this.#pace.passMs);
+    this.#timer = router.backoffs.setTimer(
+      Math.min(this.#leaseMs / 4, spareMs),
+      () => void background.run('renew a fence', renew),
+    );
   }
 
   #extend(kind: RangeFenceStep_Kind): Promise<void> {
@@ -262,16 +282,18 @@ export class RangeFence {
       // An async commit may have used the next timestamp, and two versions of a key must not share one.
       const [one, other] = await Promise.all([this.#context.timestamp(operation), this.#context.timestamp(operation)]);
       const now = laterTs(one, other);
-      if (now > this.#confirmedTs) throw new RequestRejectedError(`${operation.name}: ${FENCE_LOST.text}`);
+      this.#checkLease(now, operation);
       if (this.#confirmedTs !== TS_MAX) this.#confirmedTs = kind === Persist ? TS_MAX : leaseTs;
       if (kind === Seal) this.#changeTs = now;
     });
   }
 
   async #send(step: RangeFenceStepInit, operation: Operation): Promise<void> {
-    const { router } = this.#context;
+    const { router, env } = this.#context;
+    const beganMs = env.clock.monotonicMs();
     const send = (place: CallTarget): Promise<unknown> => router.run(FENCE_RANGE, { step }, place, operation.limits);
     await this.#inRegions(this.#request.ranges, operation, send).catch(throwDetermined);
+    if (step.kind !== Abandon) this.#pace.passMs = Math.ceil(env.clock.monotonicMs() - beganMs);
   }
 
   /** Calls `send` once for each region of the ranges. */
