@@ -142,6 +142,30 @@ for (const [name, { result, change, prepare }] of Object.entries(COMMANDS)) {
       assert.deepEqual(await read(client, [...INSIDE, 'a', 'z']), [...inside, 'slow', 'slow']);
     }));
 
+  test(`range fence: the ${name} gets its turn although slow commits overlap without a gap`, () =>
+    simulate(async (simulation, open) => {
+      const cluster = await split(open);
+      const [client, other] = [cluster.client(), await cluster.connect({})];
+      const command = await prepare(client, simulation, open);
+      let isDone = false;
+      const commitSlowly = async (key: string): Promise<void> => {
+        while (!isDone) {
+          const startTs = await other.pd.getTimestamp();
+          const isLocked = await prewrite(other, startTs, key, key, 'slow', 600_000).then(
+            () => true,
+            () => false,
+          );
+          await simulation.sleep(isLocked ? 12_000 : 100);
+          if (isLocked) await commit(other, startTs, key);
+        }
+      };
+      const writers = [0, 1, 2].map((i) => simulation.sleep(4000 * i).then(() => commitSlowly(`m/slow-${i}`)));
+      await simulation.sleep(10_000);
+      await command(client).finally(() => (isDone = true));
+      await Promise.all(writers);
+      assert.deepEqual(await read(client), AFTER);
+    }));
+
   for (const delayMs of [7000, 12_000]) {
     test(`range fence: the ${name} completes if a pass over its regions takes ${delayMs} ms`, (t) =>
       simulate(async (simulation, open) => {

@@ -210,8 +210,8 @@ export class RangeFence {
       this.#checkLease(maxTs, operation);
       this.#renewLater();
     }
-    // The scan for locks is another pass, which does not count against the transactions.
-    const patienceMs = Math.min(Math.max(DRAIN_MS, this.#elapsedMs / 4), LEASE_MS_MIN / 2) + this.#pace.passMs;
+    // The patience grows, so that overlapping slow commits cannot starve the command. The scan for locks takes a further pass.
+    const patienceMs = Math.max(DRAIN_MS, this.#elapsedMs / 4) + this.#pace.passMs;
     if (await this.#drain(maxTs, clock.monotonicMs() + patienceMs, operation)) return true;
     await this.abandon();
     await this.#drain(maxTs, Number.POSITIVE_INFINITY, operation);
