@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { totalmem } from 'node:os';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -20,6 +20,22 @@ test('memory: reports the limit and usage, divides them among stores, and collec
   whole.collect();
   assert.ok(process.memoryUsage().arrayBuffers < before + 2 ** 25);
   assert.equal(runInNewContext('typeof gc'), typeof globalThis.gc, 'the flags of V8 are unchanged');
+});
+
+const hasGlibc = 'glibcVersionRuntime' in (process.report.getReport() as { header: object }).header;
+
+test('memory: a full collection returns the pages between live buffers', { skip: !hasGlibc && 'needs glibc' }, () => {
+  const script = `import { nodeMemory } from ${JSON.stringify(import.meta.resolve('./memory.ts'))};
+    const memory = nodeMemory(1);
+    const buffers = Array.from({ length: 4096 }, () => new Uint8Array(32 * 1024).fill(1));
+    const before = memory.usedBytes();
+    for (let i = 0; i < buffers.length; i++) if (i % 8 !== 7) buffers[i] = undefined;
+    memory.collect();
+    console.log(before - memory.usedBytes());
+    globalThis.kept = buffers;`;
+  const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' });
+  assert.equal(stderr, '');
+  assert.ok(Number(stdout) > 2 ** 26, `${stdout.trim()} bytes were returned`);
 });
 
 test('memory: received buffers are collected after enough bytes have arrived', async () => {

@@ -26,7 +26,10 @@ export function nodeMemory(loops: number): Memory {
     heapFreeBytes: () =>
       Math.min(oldGenerationBytes() * FULL - getHeapStatistics().used_heap_size, (total / loops) * FULL - usedBytes()),
     usedBytes,
-    collect: collectGarbage,
+    collect(generation): void {
+      collectGarbage(generation);
+      if (generation === undefined) releaseFreePages();
+    },
     requestCollection,
     received,
     allowCollections,
@@ -79,6 +82,25 @@ export function collectGarbage(generation?: 'young'): void {
   if (generation === undefined) collect();
   // Another thread frees the buffers that a collection has found. The next collection waits for it.
   collect({ type: 'minor' });
+}
+
+let trim: (() => unknown) | undefined;
+
+/** glibc returns only the end of its heap by itself, so the free pages between live buffers would stay resident. */
+function releaseFreePages(): void {
+  trim ??= trimmer();
+  trim();
+}
+
+/** Returns a function that does nothing with another C library, or if the runtime has no FFI or forbids it. */
+function trimmer(): () => unknown {
+  try {
+    const definitions = { malloc_trim: { arguments: ['u64'], return: 'i32' } } as const;
+    const { functions } = withoutWarnings(() => process.getBuiltinModule('node:ffi').dlopen(null, definitions));
+    return () => functions.malloc_trim(0n);
+  } catch {
+    return () => {};
+  }
 }
 
 /** The heap of an embedded database with its garbage stays below this size. */
