@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isAssigned, lowerCase, upperCase } from './unicode.ts';
+import { hasOtherCase, isAssigned, lowerCase, upperCase } from './unicode.ts';
 
 test('unicode: the case of a character is that of Unicode 17, whatever the runtime knows', () => {
   const mapped = (text: string, map: (character: number) => number): string =>
@@ -27,4 +27,16 @@ test('unicode: the tables have the sizes of Unicode 17, and agree with the runti
     }
   }
   assert.deepEqual(counts, { assigned: 299_382, upper: 1505, lower: 1488 });
+});
+
+test('unicode: every character that case folding makes equal to another has another case', () => {
+  const known = Array.from({ length: 0x2_0000 }, (_, i) => i).filter(isAssigned);
+  const cased = known.map((one) => String.fromCodePoint(one)).filter((one) => /\p{Changes_When_Casemapped}/v.test(one));
+  const all = cased.join('');
+  const others = cased.filter((one) => !hasOtherCase(one.codePointAt(0) as number));
+  assert.ok(others.length > 0);
+  assert.deepEqual(
+    others.filter((one) => all.match(new RegExp(one, 'giv'))?.length !== 1),
+    [],
+  );
 });

@@ -30,12 +30,12 @@ function mappingOf(data: string): CaseMapping {
 export const upperCase: CaseMapping = mappingOf(UPPERCASE);
 export const lowerCase: CaseMapping = mappingOf(LOWERCASE);
 
-/** `ß` has no uppercase form, but it is the lowercase form of `ẞ`. */
-const SHARP_S = 0xdf;
+/** These have no other case of their own, but case folding makes each equal to another character, such as `ß` to `ẞ`. */
+const ONLY_FOLDED = new Set([0xdf, 0x390, 0x3b0, 0x1fd3, 0x1fe3, 0xfb05, 0xfb06]);
 
 /** Whether a character has another form that differs only in case. */
 export function hasOtherCase(character: number): boolean {
-  return upperCase(character) !== character || lowerCase(character) !== character || character === SHARP_S;
+  return upperCase(character) !== character || lowerCase(character) !== character || ONLY_FOLDED.has(character);
 }
 
 /** Returns a membership test for a sorted list of hexadecimal code points and inclusive ranges, such as `b5 1c5-1c8`. */
