@@ -19,6 +19,7 @@ import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec';
 import { GrpcClient } from '@tessera/grpc';
+import { BackupRequest } from '@tessera/proto/backup';
 import { ImportSST } from '@tessera/proto/import_sstpb';
 import { type ModelCluster, simulate } from './backup-model-cluster.ts';
 
@@ -184,6 +185,24 @@ test('a raw restore accepts keys that have expired, but not keys that are lost',
       return args[0].path === ImportSST.MultiIngest.path ? Promise.resolve({}) : unary.apply(this, args);
     });
     await assert.rejects(restore(faulty.client(), location), /checksum mismatch .* key 7374617973 \(hex\) is missing/);
+  }));
+
+test("a raw backup names the format with TTL if a store requires that, as TiKV's do", (t) =>
+  simulate(async (simulation, open) => {
+    const { decode } = BackupRequest;
+    t.mock.method(BackupRequest, 'decode', (bytes: Uint8Array) => {
+      const request = decode(bytes);
+      if (request.isRawKv && request.dstApiVersion === 0)
+        throw new Error('Other("invalid backup version, cur: V1ttl, dst: V1")');
+      return request;
+    });
+    const client = (await open('V1ttl')).client();
+    await client.raw.put('stays', '1', { ttlSeconds: 1000 });
+    const location = simulation.newLocation('raw');
+    await backup(client, { ...location, raw: true });
+    const target = await open('V1ttl');
+    await restore(target.client(), location);
+    assert.deepEqual(await contentsOf(target, true), { stays: '1' });
   }));
 
 test('in API V2, a raw write directly after an import or a restore of its key is visible', () =>

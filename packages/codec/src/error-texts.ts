@@ -40,6 +40,8 @@ export const WRONG_API_VERSION = new ErrorText(
   'Api version in request does not match with TiKV storage',
   /api version in request does not match|ApiVersionNotMatched/i,
 );
+/** TiKV backs up raw keys with `storage.enable-ttl` only if the request names that format. Tessera's stores choose it themselves. */
+export const BACKUP_NEEDS_TTL = new ErrorText('invalid backup version, cur: V1ttl, dst: V1"');
 export const WRONG_KEY_MODE = new ErrorText('Key mode mismatched with the request mode', /InvalidKey(Range)?Mode/);
 /** A pessimistic lock was lost in a leader change. TiDB and client-go recognize these names too. */
 export const LOCK_LOST = new ErrorText('PessimisticLockNotFound', /PessimisticLockRolledBack/);

@@ -20,7 +20,7 @@ import {
 import type { Client } from '@tessera/client';
 import { inKeyspace, keyLayoutOf, timeoutOf } from '@tessera/client/extension';
 import { keyspaceIdAt } from '@tessera/codec';
-import { isStorageUnreachable, RANGE_FENCED } from '@tessera/codec/error-texts';
+import { BACKUP_NEEDS_TTL, isStorageUnreachable, RANGE_FENCED } from '@tessera/codec/error-texts';
 import { storageOf } from '@tessera/external-storage';
 import {
   Backup,
@@ -30,7 +30,7 @@ import {
   type File,
   type StorageBackend,
 } from '@tessera/proto/backup';
-import { type LockInfo, RequestOrigin } from '@tessera/proto/kvrpcpb';
+import { APIVersion, type LockInfo, RequestOrigin } from '@tessera/proto/kvrpcpb';
 import { BackupError } from '../common/backup-error.ts';
 import { BulkCluster, Retry } from '../common/bulk-cluster.ts';
 import type { Part } from './checkpoints.ts';
@@ -89,11 +89,14 @@ export class RangeBackup {
   #total = 0;
   /** The number of stores that share the rate limit. */
   #stores = 1;
+  /** The `kvrpcpb.APIVersion` of the files. */
+  #apiVersion: number;
 
   constructor(cluster: BulkCluster, request: RangeRequest, listener: RangeListener) {
     this.#cluster = cluster;
     this.#request = request;
     this.#listener = listener;
+    this.#apiVersion = request.apiVersion ?? keyLayoutOf(cluster.client).apiVersion;
   }
 
   /** The ranges must be disjoint. No part spans two of them. */
@@ -174,7 +177,7 @@ export class RangeBackup {
     since: bigint,
     accept: (response: BackupResponse) => void,
   ): Promise<void> {
-    const { place, raw, ts, cipher, compress = true, bytesPerSec = 0, apiVersion, signal } = this.#request;
+    const { place, raw, ts, cipher, compress = true, bytesPerSec = 0, signal } = this.#request;
     const { isChecksumOnly = false, rawSnapshot } = this.#request;
     const { client } = this.#cluster;
     const store = await this.#cluster.store(storeId).catch((error) => {
@@ -219,7 +222,7 @@ export class RangeBackup {
       cipherInfo: cipher,
       compressionType: compress ? CompressionType.ZSTD : CompressionType.UNKNOWN,
       rateLimit: bytesPerSec === 0 ? 0 : Math.max(1, Math.floor(bytesPerSec / this.#stores)),
-      dstApiVersion: apiVersion ?? keyLayoutOf(client).apiVersion,
+      dstApiVersion: this.#apiVersion,
       checksumOnly: isChecksumOnly,
       rawTs: rawSnapshot?.ts,
       rawExpirySeconds: rawSnapshot?.expirySeconds,
@@ -235,6 +238,10 @@ export class RangeBackup {
     if (detail?.kind === 'regionError') return [];
     if (detail?.kind === 'kvError' && detail.value.locked !== undefined) return [detail.value.locked];
     const text = msg !== '' ? msg : (detail?.kind ?? 'unknown error');
+    if (BACKUP_NEEDS_TTL.isIn(text)) {
+      this.#apiVersion = APIVersion.V1TTL;
+      throw new Retry(text);
+    }
     // This process has reached the storage, so it may be having an outage.
     if (isStorageUnreachable(text)) throw new Retry(text);
     throw new BackupError('Backup:Failed', `a store failed to ${this.#action} a region: ${text}`);
@@ -242,8 +249,7 @@ export class RangeBackup {
 
   /** Reading the key resolves the lock of a finished transaction, or waits for a running one. */
   async #resolveLock({ key }: LockInfo): Promise<void> {
-    const apiVersion = this.#request.apiVersion ?? keyLayoutOf(this.#cluster.client).apiVersion;
-    const keyspaceId = apiVersion === 2 ? keyspaceIdAt(key, 0) : -1;
+    const keyspaceId = this.#apiVersion === APIVersion.V2 ? keyspaceIdAt(key, 0) : -1;
     const client = inKeyspace(this.#cluster.client, keyspaceId < 0 ? undefined : keyspaceId);
     const snapshot = await client.snapshot(this.#request.ts);
     await snapshot.get(keyLayoutOf(client).withoutPrefix(key)).catch((error) => {
