@@ -292,7 +292,7 @@ export const SECTIONS: readonly Section[] = [
   { heading: 'TiUP and TiDB Operator', subjects: DEPLOYMENT },
   {
     heading: 'Platforms',
-    text: 'Use Linux for production clusters. In a container of 512 MiB, a busy store with more than 1,000 regions can [exceed its memory limit](../operations/memory.md#the-memory-budget).',
+    text: 'Use Linux for production clusters. In a container of 512 MiB, a busy store with more than 1,000 regions can [delay requests by seconds](../operations/memory.md#the-memory-budget).',
     subjects: PLATFORMS,
   },
   { heading: 'Development tools', subjects: DEVELOPMENT },
