@@ -293,7 +293,9 @@ export class RangeFence {
     const beganMs = env.clock.monotonicMs();
     const send = (place: CallTarget): Promise<unknown> => router.run(FENCE_RANGE, { step }, place, operation.limits);
     await this.#inRegions(this.#request.ranges, operation, send).catch(throwDetermined);
-    if (step.kind !== Abandon) this.#pace.passMs = Math.ceil(env.clock.monotonicMs() - beganMs);
+    // The process may have been paused for any time.
+    const tookMs = Math.min(Math.ceil(env.clock.monotonicMs() - beganMs), FENCE_LEASE_MS_MAX);
+    if (step.kind !== Abandon) this.#pace.passMs = tookMs;
   }
 
   /** Calls `send` once for each region of the ranges. */
