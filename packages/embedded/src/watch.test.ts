@@ -104,7 +104,7 @@ test('watch: raw keys in API V1 from the current time, including range deletions
     clearInterval(end);
     assert.equal(watch.token, undefined);
   }
-  assert.deepEqual(seen, ['k1=one', '-k1', 'deleteRange a..m']);
+  assert.deepEqual(seen, ['k1=one', '-k1', 'deleteRange k..l']);
 });
 
 test('watch: raw keys in API V2 can be watched from an earlier timestamp', async () => {

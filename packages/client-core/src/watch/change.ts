@@ -35,8 +35,8 @@ export interface GapChange {
 export type Change = PutChange | DeleteChange | GapChange;
 
 /**
- * All raw keys in `[start, end)` were deleted. An empty end is unbounded. This occurs only in API V1; other watches
- * report a range deletion as a {@link GapChange}.
+ * All raw keys in `[start, end)` were deleted. An empty end is unbounded. One deletion may arrive in several parts, which
+ * lie within the watched range. This occurs only in API V1; other watches report a range deletion as a {@link GapChange}.
  */
 export interface DeleteRangeChange {
   readonly kind: 'deleteRange';

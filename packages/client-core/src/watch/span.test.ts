@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fromUtf8, latin1, utf8 } from '@tessera/base';
 import { encodeBytes } from '@tessera/codec';
 import * as cdcpb from '@tessera/proto/cdcpb';
-import { TXN_V1_KEYS } from '../common/key-space.ts';
+import { TXN_V1_KEYS, V1_KEYS } from '../common/key-space.ts';
 import { ValueSlab } from '../common/value-slab.ts';
 import type { Found } from './change.ts';
 import { Span, type SpanHost } from './span.ts';
@@ -13,7 +13,7 @@ const { PUT, DELETE } = cdcpb.Event_Row_OpType;
 
 class Host implements SpanHost {
   readonly skipsUnprovenGaps = false;
-  readonly keys = TXN_V1_KEYS;
+  keys = TXN_V1_KEYS;
   readonly slab = new ValueSlab();
   readonly atOnce: boolean;
   previous = false;
@@ -32,7 +32,8 @@ class Host implements SpanHost {
 }
 
 function words({ change, commitTs }: Found): string {
-  if ('start' in change) return change.kind;
+  if (change.kind === 'deleteRange') return `${fromUtf8(change.start)}..${fromUtf8(change.end)}=`;
+  if (change.kind === 'gap') return change.kind;
   return `${fromUtf8(change.key)}=${change.kind === 'put' ? fromUtf8(change.value) : ''}@${commitTs}`;
 }
 
@@ -141,4 +142,13 @@ test('span: the gap of a range deletion waits for its own timestamp, and keeps i
   assert.deepEqual(taken(span, 99n), []);
   span.settled(50n);
   assert.deepEqual([taken(span, 29n), taken(span, 30n)], [[], ['gap']]);
+});
+
+test('span: a raw range deletion is limited to the span, so it cannot undo a later write that a neighbour reported', () => {
+  const host = Object.assign(new Host(true), { keys: V1_KEYS });
+  const [left, right] = [new Span(host, 'b', 'm', 0n), new Span(host, 'm', '', 0n)];
+  const deletion = (start: string, end: string) => Object.assign(row(COMMITTED, start, 0n, 0n, end), { opType: 0 });
+  right.rows([INITIALIZED_ROW, deletion('a', ''), row(COMMITTED, 'p', 0n, 0n, 'new')]);
+  left.rows([INITIALIZED_ROW, deletion('a', ''), deletion('c', 'd'), deletion('c', 'x')]);
+  assert.deepEqual(host.left, ['m..=', 'p=new@0', 'b..m=', 'c..d=', 'c..m=']);
 });

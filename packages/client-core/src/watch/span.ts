@@ -165,9 +165,7 @@ export class Span {
         this.#gaps.push(gap);
         continue;
       }
-      const first = keys.regionKey(start) < this.start ? keys.startOf(this.start) : start;
-      const isBeyond = end.length === 0 || (this.end !== '' && keys.regionKey(end) > this.end);
-      const last = isBeyond ? keys.endOf(this.end) : end;
+      const [first, last] = this.#clip(start, end);
       // The gap belongs to a neighbour, because spans can be split while gaps wait.
       if (!isBeforeEnd(first, last)) continue;
       const change = { kind: 'gap', start: keys.userKey(first), end: keys.userKey(last) } as const;
@@ -181,6 +179,19 @@ export class Span {
       this.#changes.push(...gaps);
       this.#take(gaps.length * CHANGE_BYTES);
     }
+  }
+
+  /**
+   * Limits a range of store keys to this span. Spans that share a region all receive its range events, each in order
+   * only with its own keys.
+   */
+  #clip(start: Uint8Array, end: Uint8Array): [start: Uint8Array, end: Uint8Array] {
+    const { keys } = this.#host;
+    const isBeyond = end.length === 0 || (this.end !== '' && keys.regionKey(end) > this.end);
+    return [
+      keys.regionKey(start) < this.start ? keys.startOf(this.start) : start,
+      isBeyond ? keys.endOf(this.end) : end,
+    ];
   }
 
   /** Removes and returns the changes up to `ts`, unsorted. */
@@ -267,7 +278,10 @@ export class Span {
     const more = previous.length === 0 ? {} : { previous: slab.copy(previous) };
     if (row.opType === PUT) change = { kind: 'put', key: userKey, value: slab.copy(value), ...more, commitTs };
     else if (row.opType === DELETE) change = { kind: 'delete', key: userKey, ...more, commitTs };
-    else change = { kind: 'deleteRange', start: userKey, end: slab.copy(value) };
+    else {
+      const [start, end] = this.#clip(userKey, slab.copy(value));
+      change = { kind: 'deleteRange', start, end };
+    }
     const sizeBytes = 2 * key.length + value.length + previous.length + CHANGE_BYTES;
     this.#changes.push({ change, commitTs, key, sizeBytes });
     this.#take(sizeBytes);
