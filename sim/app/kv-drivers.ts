@@ -189,7 +189,7 @@ export const TABLE_DRIVER: Driver = {
       async write(keys, text, _, isLast) {
         if (text !== undefined && isLast && prng.chance(0.5)) {
           const rows = keys.map((key) => ({ id: first + key, text }));
-          return await app.client.transaction((txn) => table.within(txn).upsert(rows), {
+          return await app.db.client.transaction((txn) => table.within(txn).upsert(rows), {
             pessimistic: prng.chance(0.3),
           });
         }

@@ -85,7 +85,7 @@ function drawWriteByCondition(burst: Burst, column: 'space' | 'owner'): Call {
 
 /** Returns a transaction whose commit makes a query run again, when later writes may have changed what it selects. */
 async function prepareRival(app: AppProcess, { tasks, space, rows, prng }: Burst): Promise<Transaction> {
-  const txn = await app.client.begin({ isolation: 'snapshot' });
+  const txn = await app.db.client.begin({ isolation: 'snapshot' });
   try {
     await tasks.within(txn).patch([space, prng.pick([...rows.keys()])], { touch: prng.u32() });
     return txn;

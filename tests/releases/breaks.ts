@@ -77,6 +77,11 @@ export const BREAKS: readonly Break[] = [
     findings: [],
   },
   {
+    change: "`table.within` rejects another client's transaction. It read and wrote that client's database.",
+    upgrade: 'Open the table on the client or handle that begins the transaction.',
+    findings: [],
+  },
+  {
     change: 'Every unknown option and surplus argument is rejected, and so is a `timeoutMs` that is not a number.',
     upgrade:
       'Correct or remove what the `TesseraWarning`s of 0.10.0 name. Wrap a method that you pass to `then` or `Array.from` in an arrow function.',

@@ -289,3 +289,13 @@ for (const isSameClient of [true, false]) {
     assert.deepEqual((await cluster.until(table.check())).problems, []);
   });
 }
+
+test('tables: within rejects the transaction of another client, whose database may have other tables', async (context) => {
+  const [source, target] = [(await setUp(context)).client, (await setUp(context)).client];
+  const other = await source.table({ ...PLAIN, name: 'other' });
+  const table = await target.table(PLAIN);
+  const copying = source.transaction((txn) => table.within(txn).insert({ id: 1 }));
+  const error = await copying.catch((error: unknown) => error);
+  assert.deepEqual([await other.count(), await table.count()], [0, 0]);
+  assert.match(String(error), /InvalidArgumentError: within: the transaction belongs to another client/);
+});

@@ -119,8 +119,13 @@ export class Table<C extends Columns, P extends PrimaryKey<C>, O extends ColumnN
    * in which they were made. A call that fails has no effect.
    */
   within(txn: Transaction): Table<C, P, O> {
-    if (typeof txn?.readView !== 'function') {
+    if (typeof txn?.belongsTo !== 'function') {
       throw new InvalidArgumentError(`within: expected a transaction of the table's client, not ${show(txn)}`);
+    }
+    if (!txn.belongsTo(this.#context.txn)) {
+      throw new InvalidArgumentError(
+        "within: the transaction belongs to another client or handle; begin it on the table's own",
+      );
     }
     return new Table(this.#context, this.indexBuild, txn);
   }

@@ -143,6 +143,11 @@ export class Transaction {
     return this.#state;
   }
 
+  /** @internal Whether the client with this context has begun the transaction. */
+  belongsTo(context: TxnContext): boolean {
+    return context === this.#context;
+  }
+
   /** @internal Makes the writes reserve their memory. The caller releases it. */
   reserveIn(memory: BufferMemory | undefined): void {
     this.#buffer.memory = memory;
