@@ -48,7 +48,7 @@ const COMMANDS: Record<string, Command> = {
     change: 'deleteRange',
     async prepare(client) {
       await put(client, INSIDE, 'old');
-      return (operator) => operator.deleteRange('m/', 'm0', { timeoutMs: 100_000 });
+      return (operator) => operator.deleteRange('m/', 'm0', { timeoutMs: 900_000 });
     },
   },
   flashback: {
@@ -166,14 +166,16 @@ for (const [name, { result, change, prepare }] of Object.entries(COMMANDS)) {
       assert.deepEqual(await read(client), AFTER);
     }));
 
-  for (const delayMs of [7000, 12_000]) {
-    test(`range fence: the ${name} completes if a pass over its regions takes ${delayMs} ms`, (t) =>
+  for (const delaysMs of [[7000], [12_000], [45_000], [32_000, 15_000, 11_000, 34_000, 58_000, 42_000]]) {
+    test(`range fence: the ${name} completes if the passes over its regions take ${delaysMs} ms`, (t) =>
       simulate(async (simulation, open) => {
         const client = (await split(open)).client();
         const command = await prepare(client, simulation, open);
         for (const method of ['fenceRange', 'scanRangeLocks'] as const) {
           const original = TxnStorage.prototype[method] as (...args: unknown[]) => void;
+          let calls = 0;
           t.mock.method(TxnStorage.prototype, method, function (this: unknown, ...args: unknown[]) {
+            const delayMs = must(delaysMs[Math.floor(calls++ / INSIDE.length) % delaysMs.length], 'a delay');
             void simulation.sleep(delayMs).then(() => original.apply(this, args));
           });
         }

@@ -29,4 +29,4 @@ export function earlierTs(a: bigint, b: bigint): bigint {
 }
 
 /** The longest lease of a range fence, and so the longest time for which a killed command stops other writers. */
-export const FENCE_LEASE_MS_MAX = 60_000;
+export const FENCE_LEASE_MS_MAX = 600_000;

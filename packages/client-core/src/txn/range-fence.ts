@@ -33,6 +33,10 @@ const { Hold, Renew, Seal, Persist, Abandon, Complete } = RangeFenceStep_Kind;
 const LEASE_MS_MIN = 10_000; // DRAWN: 3000
 /** A renewal begins when the last one has ended, and must end within that one's lease. This leaves a margin of two. */
 const LEASE_PASSES = 4;
+/** A long command renews less often, down to this lease, because each renewal is a raft entry in all its regions. */
+const LONG_LEASE_MS = 60_000;
+/** The passes of an overloaded cluster vary widely, so a fast one lowers the estimate only to this part. */
+const PASS_DECAY = 7 / 8;
 /** Healthy commits end within this time. For slower ones, the command waits without stopping any other writer. */
 const DRAIN_MS = 1000; // DRAWN: 20
 /** The lease ends the fence anyway. */
@@ -55,7 +59,7 @@ export interface FenceRequest {
 /** What the attempts of a command know about its speed. */
 interface Pace {
   readonly beganMs: number;
-  /** The time that the last step took to reach all regions. It is long if they are many, distant or overloaded. */
+  /** The time that a step may take to reach all regions. It is long if they are many, distant or overloaded. */
   passMs: number;
 }
 
@@ -242,10 +246,9 @@ export class RangeFence {
     return this.#context.env.clock.monotonicMs() - this.#pace.beganMs;
   }
 
-  /** A long command renews less often, because each renewal is a raft entry in all its regions. */
   #leaseAfter(ts: bigint): bigint {
-    const wantedMs = Math.max(LEASE_MS_MIN, this.#elapsedMs / 4, LEASE_PASSES * this.#pace.passMs);
-    this.#leaseMs = Math.ceil(Math.min(wantedMs, FENCE_LEASE_MS_MAX));
+    const longMs = Math.min(this.#elapsedMs / 4, LONG_LEASE_MS);
+    this.#leaseMs = Math.ceil(Math.max(LEASE_MS_MIN, longMs, LEASE_PASSES * this.#pace.passMs));
     return ts + composeTimestamp(this.#leaseMs, 0);
   }
 
@@ -294,8 +297,8 @@ export class RangeFence {
     const send = (place: CallTarget): Promise<unknown> => router.run(FENCE_RANGE, { step }, place, operation.limits);
     await this.#inRegions(this.#request.ranges, operation, send).catch(throwDetermined);
     // The process may have been paused for any time.
-    const tookMs = Math.min(Math.ceil(env.clock.monotonicMs() - beganMs), FENCE_LEASE_MS_MAX);
-    if (step.kind !== Abandon) this.#pace.passMs = tookMs;
+    const tookMs = Math.min(env.clock.monotonicMs() - beganMs, FENCE_LEASE_MS_MAX / LEASE_PASSES);
+    if (step.kind !== Abandon) this.#pace.passMs = Math.ceil(Math.max(tookMs, PASS_DECAY * this.#pace.passMs));
   }
 
   /** Calls `send` once for each region of the ranges. */
