@@ -41,7 +41,7 @@ export interface ServerCall {
   /** The `authorization` header, or an empty string if it is absent. */
   readonly authorization: string;
   readonly peerAddress: string;
-  /** The same object for all calls of a connection, as a key for what they share. */
+  /** Identifies the connection. All its calls have the same object, which can be the key of a `WeakMap`. */
   readonly connection: object;
   /** The common name of the verified client certificate, or undefined if there is none. */
   readonly peerCommonName: string | undefined;

@@ -86,7 +86,7 @@ export function collectGarbage(generation?: 'young'): void {
 
 let trim: (() => unknown) | undefined;
 
-/** glibc returns only the end of its heap by itself, so the free pages between live buffers would stay resident. */
+/** Without `malloc_trim`, glibc releases only the top of its heap, and the free pages below stay resident. */
 function releaseFreePages(): void {
   trim ??= trimmer();
   trim();

@@ -67,7 +67,7 @@ class WaitingCommand implements Admissible {
 
   run(waited: boolean): void {
     if (waited) this.#reply.begins(this.#context.clock.monotonicMs());
-    // Nobody needs an abandoned read. The client may have repeated a raw write elsewhere, and overwritten the key since.
+    // An abandoned read has no receiver. An abandoned raw write could undo a later write of its client.
     if (waited && (this.#command.reads || this.#command.isRaw) && this.#reply.isAbandoned) this.refuse();
     else continueRequest(this.#reply, () => this.#command.run(this.#context, this.#request, this.#reply));
   }
