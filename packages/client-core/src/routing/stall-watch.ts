@@ -12,6 +12,12 @@ const SILENT_CHECKS_MIN = 4;
  * The interval between reports therefore grows to this part of the time that the latest call has waited.
  */
 const INTERVAL_SHARE = 1 / 16;
+/**
+ * A store that responds after a silence is slow, and the reports of all its clients would keep it so. For `SLOW_MS` after
+ * such a response, a silence is reported only if it is twice as long, or reaches the maximum.
+ */
+const SLOW_MS = 30_000;
+const SILENT_CHECKS_MAX = 32;
 
 export class StallWatch {
   readonly #clock: Clock;
@@ -19,6 +25,9 @@ export class StallWatch {
   readonly #stalled: () => void;
   #timer: Timer | undefined;
   #silentChecks = 0;
+  /** The silence that is reported until `#slowUntilMs`. */
+  #slowChecks = 0;
+  #slowUntilMs = Number.NEGATIVE_INFINITY;
   /** The checks since the latest call was sent, and their number at the last report. */
   #waitedChecks = 0;
   #reportedChecks = 0;
@@ -29,7 +38,7 @@ export class StallWatch {
       return;
     }
     const waited = ++this.#waitedChecks;
-    if (++this.#silentChecks >= SILENT_CHECKS_MIN && waited - this.#reportedChecks >= waited * INTERVAL_SHARE) {
+    if (++this.#silentChecks >= this.#toleratedChecks() && waited - this.#reportedChecks >= waited * INTERVAL_SHARE) {
       this.#reportedChecks = waited;
       this.#stalled();
     }
@@ -53,7 +62,16 @@ export class StallWatch {
     this.#timer ??= this.#clock.setTimer(CHECK_MS, this.#check);
   }
 
+  #toleratedChecks(): number {
+    return this.#clock.monotonicMs() < this.#slowUntilMs ? this.#slowChecks : SILENT_CHECKS_MIN;
+  }
+
+  // HOT
   heard(): void {
+    if (this.#silentChecks >= SILENT_CHECKS_MIN) {
+      this.#slowChecks = Math.min(Math.max(this.#toleratedChecks(), 2 * this.#silentChecks), SILENT_CHECKS_MAX);
+      this.#slowUntilMs = this.#clock.monotonicMs() + SLOW_MS;
+    }
     this.#silentChecks = 0;
   }
 
