@@ -235,6 +235,29 @@ for (const [name, { result, change, prepare }] of Object.entries(COMMANDS)) {
     }));
 }
 
+test('range fence: the calls that wait for a long command retry seldom, and continue soon after it', (t) =>
+  simulate(async (simulation, open) => {
+    const cluster = await split(open);
+    const [client, other] = [cluster.client(), await cluster.connect({})];
+    const held = hold(t, 'deleteRange', 0);
+    const limits = { timeoutMs: 900_000 };
+    const running = client.deleteRange('m/', 'm/2', limits);
+    const resume = await held;
+    const attempts = (['prewrite', 'get'] as const).map((method) => t.mock.method(TxnStorage.prototype, method).mock);
+    const calls = [
+      other.transaction((txn) => txn.put('m/0', 'later'), limits),
+      other.snapshot().then((snapshot) => snapshot.get('m/1', limits)),
+    ];
+    await simulation.sleep(300_000);
+    resume();
+    await running;
+    const sinceMs = simulation.clock.monotonicMs();
+    await Promise.all(calls);
+    assert.ok(simulation.clock.monotonicMs() - sinceMs < 31_000);
+    for (const count of attempts.map((one) => one.callCount()))
+      assert.ok(count > 20 && count < 100, `${count} attempts`);
+  }));
+
 test('range fence: a deletion keeps the other keys of transactions that are decided inside its range', () =>
   simulate(async (_, open) => {
     const client = (await split(open)).client();

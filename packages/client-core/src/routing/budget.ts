@@ -1,7 +1,7 @@
 /** The retry budget of one user operation: an exponential backoff for each class of failure. */
 
 import { isError, plural } from '@tessera/base';
-import { backoffMs, type Clock, type Random } from '@tessera/env';
+import { type BackoffPolicy, backoffMs, type Clock, type Random } from '@tessera/env';
 import { ClientError, DiskFullError, RegionUnavailableError, ServerBusyError } from '../common/errors.ts';
 import { BACKOFF, type BackoffClass } from './reaction.ts';
 
@@ -14,7 +14,15 @@ interface BackoffEnv {
 interface Step {
   readonly attempt: number;
   readonly untilMs: number;
+  /** The time of the first failure. */
+  readonly sinceMs: number;
 }
+
+/**
+ * The retries of all calls on a fenced range would slow down the command that they wait for. After the shortest lease of
+ * a fence, a pause therefore lasts up to this share of the further wait.
+ */
+const LONG_FENCE = { afterMs: 10_000, share: 1 / 4, capMs: 30_000 } as const;
 
 export class RetryBudget {
   readonly timeoutMs: number;
@@ -46,8 +54,9 @@ export class RetryBudget {
     const isPausing = step !== undefined && nowMs < step.untilMs;
     const attempt = isPausing ? step.attempt : (step?.attempt ?? -1) + 1;
     const isFree = (backoff === 'updateLeader' || backoff === 'txnLockGone') && attempt === 0;
-    const ownMs = isFree ? 0 : backoffMs(BACKOFF[backoff], attempt, env.random);
-    if (!isPausing) this.#steps.set(backoff, { attempt, untilMs: nowMs + ownMs });
+    const sinceMs = step?.sinceMs ?? nowMs;
+    const ownMs = isFree ? 0 : backoffMs(policyOf(backoff, nowMs - sinceMs), attempt, env.random);
+    if (!isPausing) this.#steps.set(backoff, { attempt, untilMs: nowMs + ownMs, sinceMs });
     return Math.max(wishMs, ownMs);
   }
 
@@ -62,4 +71,11 @@ export class RetryBudget {
       ? new ServerBusyError(message, options)
       : new RegionUnavailableError(message, options);
   }
+}
+
+function policyOf(backoff: BackoffClass, waitedMs: number): BackoffPolicy {
+  const policy = BACKOFF[backoff];
+  if (backoff !== 'rangeFenced') return policy;
+  const longMs = Math.min(Math.floor((waitedMs - LONG_FENCE.afterMs) * LONG_FENCE.share), LONG_FENCE.capMs);
+  return longMs > policy.capMs ? { ...policy, baseMs: longMs, capMs: longMs } : policy;
 }

@@ -5,7 +5,7 @@
  * Only the error field that is set matters, and an error with just a `message` is classified as 'Other'. A reaction
  * affects three things: the cached region, the cached store, and the backoff before the next attempt.
  */
-import { PERMISSION_DENIED, REQUEST_FAILED } from '@tessera/codec/error-texts';
+import { PERMISSION_DENIED, RANGE_FENCED, REQUEST_FAILED } from '@tessera/codec/error-texts';
 import type { BackoffPolicy } from '@tessera/env';
 import type * as errorpb from '@tessera/proto/errorpb';
 import type * as metapb from '@tessera/proto/metapb';
@@ -30,6 +30,8 @@ export const BACKOFF = {
   txnLockFast: { baseMs: 2, capMs: 3000, jitter: 'equal' },
   /** A lock was resolved. The first retry has no backoff (see RetryBudget). Later ones do, in case locks keep appearing. */
   txnLockGone: { baseMs: 2, capMs: 500, jitter: 'equal' },
+  /** A range command has fenced the keys. A long wait has longer pauses (see RetryBudget). */
+  rangeFenced: { baseMs: 2, capMs: 500, jitter: 'equal' },
   /** A secondary lock exists, but the primary lock of its transaction does not exist yet. */
   txnNotFound: { baseMs: 2, capMs: 500, jitter: 'none' },
   pdRpc: { baseMs: 500, capMs: 3000, jitter: 'equal' },
@@ -96,7 +98,8 @@ export function reactTo(error: errorpb.Error): Reaction {
 
 function rareError(error: errorpb.Error): Reaction {
   if (error.maxTimestampNotSynced !== undefined) return keep('MaxTimestampNotSynced', 'maxTsNotSynced');
-  if (error.readIndexNotReady !== undefined) return keep('ReadIndexNotReady', 'regionScheduling');
+  if (error.readIndexNotReady !== undefined)
+    return keep('ReadIndexNotReady', RANGE_FENCED.isIn(error.message) ? 'rangeFenced' : 'regionScheduling');
   if (error.proposalInMergingMode !== undefined) return keep('ProposalInMergingMode', 'regionScheduling');
   if (error.regionNotInitialized !== undefined) return keep('RegionNotInitialized', 'regionNotInitialized');
   if (error.recoveryInProgress !== undefined) return keep('RecoveryInProgress', 'recoveryInProgress');

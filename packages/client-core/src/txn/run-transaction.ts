@@ -77,7 +77,7 @@ export async function runTransaction<T>(
           contention.endAttempt();
           contention.noteBlocked();
           fenced ??= context.operation('transaction', options);
-          await fenced.pause('txnLockGone', error.message, () => error);
+          await fenced.pause('rangeFenced', error.message, () => error);
           // The wait is limited by the timeout.
           attempt--;
           continue;
