@@ -248,7 +248,14 @@ class Episode {
         const storage = join(this.#directory, 'transactional');
         await this.#command(cluster, 'backup', '--no-raw', storage);
         workload.restoredMs = performance.now();
-        return await this.#command(cluster, 'restore', '--allow-non-empty', storage);
+        // Every client soon waits for the restored keys. Calls on other keys must continue.
+        let isRestoring = true;
+        const readOthers = async (): Promise<void> => {
+          for (; isRestoring; await pause(1000)) await workload.step(client, 0, undefined, 'get');
+        };
+        const restore = this.#command(cluster, 'restore', '--allow-non-empty', storage);
+        await Promise.all([restore.finally(() => (isRestoring = false)), readOthers()]);
+        return;
       }
     }
   }

@@ -45,9 +45,13 @@ export class Workload {
     this.#readKeysMax = Math.max(1, Math.min(2000, Math.floor(this.#readBytesMax / load.valueBytesMax)));
   }
 
-  /** Runs one drawn operation of the client with the given number. */
-  async step(client: Client, number: number, database?: Database): Promise<void> {
-    const operation = this.#random.pick(this.#load.operations);
+  /** Runs one operation of the client with the given number. */
+  async step(
+    client: Client,
+    number: number,
+    database?: Database,
+    operation: Operation = this.#random.pick(this.#load.operations),
+  ): Promise<void> {
     let outcome: string = operation;
     const startMs = performance.now();
     this.#completedMs ??= startMs;
