@@ -247,14 +247,14 @@ class Episode {
         if (this.#load.faults.includes('logBackup')) return;
         const storage = join(this.#directory, 'transactional');
         await this.#command(cluster, 'backup', '--no-raw', storage);
-        workload.restoredMs = performance.now();
+        workload.restoredMs = Number.POSITIVE_INFINITY;
         // Every client soon waits for the restored keys. Calls on other keys must continue.
-        let isRestoring = true;
         const readOthers = async (): Promise<void> => {
-          for (; isRestoring; await pause(1000)) await workload.step(client, 0, undefined, 'get');
+          for (; workload.restoredMs > performance.now(); await pause(1000))
+            await workload.step(client, 0, undefined, 'get');
         };
         const restore = this.#command(cluster, 'restore', '--allow-non-empty', storage);
-        await Promise.all([restore.finally(() => (isRestoring = false)), readOthers()]);
+        await Promise.all([restore.finally(() => (workload.restoredMs = performance.now())), readOthers()]);
         return;
       }
     }

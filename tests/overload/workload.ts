@@ -22,7 +22,7 @@ export class Workload {
   readonly counts = new Map<string, number>();
   /** Set while a server may be killed or paused, which can leave the outcome of a write unknown. */
   mayBeUndetermined = false;
-  /** Set when a restore begins, whose backup has no history for the operations that started before. */
+  /** The end of a restore, or infinity while it runs. It has replaced the history of the operations that started before. */
   restoredMs: number = Number.NEGATIVE_INFINITY;
   /** The longest time in which no operation has completed. */
   stallMs = 0;
