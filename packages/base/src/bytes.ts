@@ -15,11 +15,20 @@ const write: (this: Uint8Array, text: string, offset: number, length: number) =>
   Buffer.prototype as unknown as { latin1Write: (text: string, offset: number, length: number) => number }
 ).latin1Write;
 
+/** V8 stores new arrays of up to this size on its heap, and moves them off the heap before passing them to native code. */
+const ON_HEAP_BYTES_MAX = 64;
+/** Such a move takes 300 ns, whereas copying into this buffer takes 16 ns. */
+const short = new Uint8Array(new ArrayBuffer(ON_HEAP_BYTES_MAX));
+
 /**
- * V8 stores arrays of up to 64 bytes on its heap, and moves them off the heap before passing them to native code. That
- * takes 300 ns, whereas copying into this buffer takes 16 ns.
+ * Moves a short array off V8's heap. Call it before a function of Node.js that returns a number or a boolean, such as
+ * `Buffer.compare`, `isUtf8` or `crc32`. A move within such a call can start a garbage collection, which aborts the process
+ * if it discards the caller's optimized code ("Lazy deopt after a fast API call").
  */
-const short = new Uint8Array(new ArrayBuffer(64));
+export function offHeap(bytes: Uint8Array): Uint8Array {
+  if (bytes.length <= ON_HEAP_BYTES_MAX) void bytes.buffer;
+  return bytes;
+}
 
 /** Bytes `[start, end)` as a string with one char per byte; same order under `<` as {@link compareBytes}. */
 export function latin1(bytes: Uint8Array, start = 0, end = bytes.length): string {
@@ -38,7 +47,7 @@ export function fromLatin1(text: string): Uint8Array {
 
 /** Writes `text` (one byte per char) at `offset`; returns the number of bytes written. */
 export function writeLatin1(target: Uint8Array, text: string, offset: number): number {
-  return write.call(target, text, offset, text.length);
+  return write.call(offHeap(target), text, offset, text.length);
 }
 
 export function viewOf(bytes: Uint8Array): DataView {
@@ -82,6 +91,10 @@ export function copyInto(target: Uint8Array, at: number, source: Uint8Array): vo
 /** Copies `source[start, end)` to `target` at offset `at` with a native copy, without creating a view. */
 export function copyPart(target: Uint8Array, at: number, source: Uint8Array, start: number, end: number): void {
   if (at + end - start > target.length || end > source.length) throw new RangeError('copy range is out of bounds');
+  if (source.length <= ON_HEAP_BYTES_MAX || target.length <= ON_HEAP_BYTES_MAX) {
+    for (let i = start; i < end; i++) target[at++] = source[i] as number;
+    return;
+  }
   // `Buffer.copy` delegates to `set` when it copies a whole source, so the last byte is copied separately.
   const last = start === 0 && end === source.length && end > 0 ? end - 1 : end;
   copy.call(source, target, at, start, last);
@@ -91,11 +104,12 @@ export function copyPart(target: Uint8Array, at: number, source: Uint8Array, sta
 /** Negative, zero or positive as `a` sorts before, equal to or after `b`. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
-  for (let i = 0; i < length; i++) {
+  const looped = Math.min(length, ON_HEAP_BYTES_MAX);
+  for (let i = 0; i < looped; i++) {
     const diff = (a[i] as number) - (b[i] as number);
     if (diff !== 0) return diff;
   }
-  return a.length - b.length;
+  return length > looped ? Buffer.compare(a, b) : a.length - b.length;
 }
 
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {

@@ -4,6 +4,7 @@
  */
 import { createRequire } from 'node:module';
 import { crc32 as nodeCrc32 } from 'node:zlib';
+import { offHeap } from './bytes.ts';
 
 type Crc32 = (bytes: Uint8Array, seed?: number) => number;
 
@@ -25,10 +26,10 @@ function findNative(): Crc32 {
 export function crc32(bytes: Uint8Array, seed = 0): number {
   if (coldCallsLeft > 0 && bytes.length <= COLD_BYTES_MAX) {
     coldCallsLeft--;
-    return bytes.length === 0 ? seed : nodeCrc32(bytes, seed);
+    return bytes.length === 0 ? seed : nodeCrc32(offHeap(bytes), seed);
   }
   native ??= findNative();
-  return native(bytes, seed);
+  return native(offHeap(bytes), seed);
 }
 
 /** Up to this size, a loop is faster than a view and a native call. */

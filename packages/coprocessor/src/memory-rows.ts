@@ -1,6 +1,6 @@
 /** A sorted, immutable set of rows in memory, which acts like a snapshot of a store. */
 
-import { partitionPoint } from '@tessera/base';
+import { compareBytes, partitionPoint } from '@tessera/base';
 import type { KeyRange } from '@tessera/proto/coprocessor';
 import type { RowBlock, RowReader } from './executors/range-scanner.ts';
 
@@ -29,12 +29,12 @@ export class MemoryRows {
   readonly #rows: readonly MemoryRow[];
 
   constructor(rows: readonly MemoryRow[]) {
-    this.#rows = [...rows].sort((a, b) => Buffer.compare(a.key, b.key));
+    this.#rows = [...rows].sort((a, b) => compareBytes(a.key, b.key));
   }
 
   /** Returns the index of the first row at or after `key`. */
   lowerBound(key: Uint8Array): number {
-    return partitionPoint(this.#rows.length, (i) => Buffer.compare((this.#rows[i] as MemoryRow).key, key) < 0);
+    return partitionPoint(this.#rows.length, (i) => compareBytes((this.#rows[i] as MemoryRow).key, key) < 0);
   }
 
   reader(): RowReader {
@@ -54,7 +54,7 @@ export class MemoryRows {
       needCommitTs: () => undefined,
       get: (key) => {
         const found = rows[this.lowerBound(key)];
-        if (found === undefined || Buffer.compare(found.key, key) !== 0) return false;
+        if (found === undefined || compareBytes(found.key, key) !== 0) return false;
         row = found;
         return true;
       },

@@ -1,5 +1,6 @@
 /** Compares two values of one type. Strings are compared as bytes, and integers as signed. */
 
+import { compareBytes } from '@tessera/base';
 import { Decimal } from './decimal.ts';
 import { Duration } from './duration.ts';
 import { EnumValue } from './enum.ts';
@@ -10,7 +11,7 @@ import type { Value } from './value.ts';
 
 export function compareValues(a: Value, b: Value): number {
   if (typeof a === 'bigint' || typeof a === 'number') return plain(a, b as typeof a);
-  if (a instanceof Uint8Array) return Buffer.compare(a, b as Uint8Array);
+  if (a instanceof Uint8Array) return Math.sign(compareBytes(a, b as Uint8Array));
   if (a instanceof Duration) return plain(a.nanos, (b as Duration).nanos);
   if (a instanceof Time) return plain(a.coreBits >> 4n, (b as Time).coreBits >> 4n);
   if (a instanceof EnumValue) return plain(a.value, (b as EnumValue).value);

@@ -4,8 +4,10 @@
  *
  *   events  --sha256-->  compressed (zstd)  -->  encrypted  --checksum-->  byte range of the file
  */
+
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto';
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
+import { compareBytes } from '@tessera/base';
 import { type CipherInfoInit, CompressionType } from '@tessera/proto/backup';
 import { EncryptionMethod, type FileEncryptionInfo, type FileEncryptionInfoInit } from '@tessera/proto/encryptionpb';
 import { type ExternalStorage, StorageError } from './external-storage.ts';
@@ -158,7 +160,7 @@ function unpack(
 }
 
 function isHashOf(hash: Uint8Array, bytes: Uint8Array): boolean {
-  return Buffer.compare(createHash('sha256').update(bytes).digest(), hash) === 0;
+  return compareBytes(createHash('sha256').update(bytes).digest(), hash) === 0;
 }
 
 function corrupt(name: string, flaw: string, cause?: unknown): StorageError {

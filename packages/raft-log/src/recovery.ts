@@ -11,7 +11,7 @@
  *   region's entries. The error names the file and offset. If the caller collects the errors instead of throwing them,
  *   recovery continues and keeps everything that is readable.
  */
-import { copyBytes, type Logger, must, silentLogger } from '@tessera/base';
+import { compareBytes, copyBytes, type Logger, must, silentLogger } from '@tessera/base';
 import { type Disk, type MemoryShare, Reservation, salvageFile } from '@tessera/env';
 import { decompressFrames } from './compression.ts';
 import { readExtent } from './extent.ts';
@@ -441,7 +441,7 @@ const ZEROS = new Uint8Array(64 << 10);
 function isZero(bytes: Uint8Array): boolean {
   for (let at = 0; at < bytes.length; at += ZEROS.length) {
     const chunk = bytes.subarray(at, at + ZEROS.length);
-    if (Buffer.compare(chunk, ZEROS.subarray(0, chunk.length)) !== 0) return false;
+    if (compareBytes(chunk, ZEROS.subarray(0, chunk.length)) !== 0) return false;
   }
   return true;
 }

@@ -1,6 +1,6 @@
 /** What a copy covers: the data sets of the source, for which it creates the keyspaces in the target. */
 
-import { SerialQueue } from '@tessera/base';
+import { compareBytes, SerialQueue } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { detectStorageApi } from '@tessera/client/api-version';
 import type { RawApi } from '@tessera/codec';
@@ -59,9 +59,7 @@ export class CopyScope {
   /** The transactional data sets in key order. Each can be scanned up to its end. */
   get transactional(): DataSet[] {
     const sets = this.#hasTransactions ? dataSetsOf(this.#inventory).filter(({ isRaw }) => !isRaw) : [];
-    return sets
-      .map((set) => ({ ...set, endKey: scanEndOf(set) }))
-      .sort((a, b) => Buffer.compare(a.startKey, b.startKey));
+    return sets.map((set) => ({ ...set, endKey: scanEndOf(set) })).sort((a, b) => compareBytes(a.startKey, b.startKey));
   }
 
   get raw(): DataSet[] {

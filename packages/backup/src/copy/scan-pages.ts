@@ -62,7 +62,7 @@ export async function* differences(
         const order = compareBytes(key, wanted.key);
         if (order > 0) break;
         if (order < 0) writes.push({ key, value: undefined });
-        else isEqual = Buffer.compare(value, wanted.value) === 0;
+        else isEqual = compareBytes(value, wanted.value) === 0;
         if (++at < present.length) continue;
         yield writes;
         [writes, present, at] = [[], (await target.next()).value, 0];

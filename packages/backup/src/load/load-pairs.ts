@@ -240,5 +240,5 @@ function commonLength(a: Uint8Array, b: Uint8Array): number {
 }
 
 function lowerBound(sorted: readonly Pair[], key: Uint8Array): number {
-  return partitionPoint(sorted.length, (i) => Buffer.compare((sorted[i] as Pair).key, key) < 0);
+  return partitionPoint(sorted.length, (i) => compareBytes((sorted[i] as Pair).key, key) < 0);
 }

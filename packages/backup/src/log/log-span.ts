@@ -1,5 +1,5 @@
 /** Selects what a restore from one timestamp to another needs of a log, and streams its parts one flush at a time. */
-import { type KeyRange, mapAhead } from '@tessera/base';
+import { compareBytes, type KeyRange, mapAhead } from '@tessera/base';
 import { composeTimestamp, earlierTs, encodeBytes } from '@tessera/codec';
 import { type ExternalStorage, readLogParts } from '@tessera/external-storage';
 import type { RangeDeletion } from '@tessera/history';
@@ -55,7 +55,7 @@ export function partsWithin<T extends PartSelection>(selection: T, { startKey, e
   return filterParts(
     selection,
     ({ info }) =>
-      Buffer.compare(info.endKey, start) >= 0 && (endKey.length === 0 || Buffer.compare(info.startKey, end) < 0),
+      compareBytes(info.endKey, start) >= 0 && (endKey.length === 0 || compareBytes(info.startKey, end) < 0),
   );
 }
 

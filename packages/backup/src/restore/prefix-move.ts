@@ -4,7 +4,7 @@
  */
 
 import type { KeyRange } from '@tessera/base';
-import { concatBytes, prefixEnd, startsWith } from '@tessera/base';
+import { compareBytes, concatBytes, prefixEnd, startsWith } from '@tessera/base';
 import { encodeBytes, KEYSPACE_PREFIX_BYTES } from '@tessera/codec';
 import type { BackupMeta } from '@tessera/proto/backup';
 
@@ -24,10 +24,10 @@ export class PrefixMove {
     const [first] = ranges;
     if (first === undefined || to.length === 0) return undefined;
     const from = first.startKey.subarray(0, KEYSPACE_PREFIX_BYTES);
-    if (from.length < KEYSPACE_PREFIX_BYTES || Buffer.compare(from, to) === 0) return undefined;
+    if (from.length < KEYSPACE_PREFIX_BYTES || compareBytes(from, to) === 0) return undefined;
     const end = prefixEnd(from);
     const isOfOne = ranges.every(
-      ({ startKey, endKey }) => startsWith(startKey, from) && endKey.length > 0 && Buffer.compare(endKey, end) <= 0,
+      ({ startKey, endKey }) => startsWith(startKey, from) && endKey.length > 0 && compareBytes(endKey, end) <= 0,
     );
     return isOfOne ? new PrefixMove(from, to) : undefined;
   }

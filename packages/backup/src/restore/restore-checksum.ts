@@ -1,6 +1,6 @@
 /** Compares the contents of a cluster with the full backup that has just been restored into it. */
 
-import { equalBytes, type KeyRange, plural, toHex } from '@tessera/base';
+import { compareBytes, equalBytes, type KeyRange, plural, toHex } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { keyLayoutOf } from '@tessera/client/extension';
 import { decodeBytes, decodeRawValue, laterTs, physicalMsOf } from '@tessera/codec';
@@ -105,7 +105,7 @@ async function compareRawKeys(client: Client, backup: ChainBackup, ranges: reado
   const compare = async (storedKey: Uint8Array, storedValue: Uint8Array): Promise<void> => {
     const key = (api === 'V2' ? decodeBytes(storedKey) : storedKey).subarray(prefixBytes);
     const { value, expirySeconds } = decodeRawValue(api, storedValue);
-    if (actual !== undefined && Buffer.compare(actual.key, key) <= 0) {
+    if (actual !== undefined && compareBytes(actual.key, key) <= 0) {
       if (!equalBytes(actual.key, key)) throw mismatch(actual.key, 'is not in the backup');
       if (!equalBytes(actual.value, value)) throw mismatch(key, 'has a different value');
       actual = (await scan.next()).value;
@@ -115,7 +115,7 @@ async function compareRawKeys(client: Client, backup: ChainBackup, ranges: reado
     if (!hasExpired()) nowSeconds = physicalMsOf(await client.pd.getTimestamp()) / 1000;
     if (!hasExpired()) throw mismatch(key, 'is missing');
   };
-  for (const file of meta.files.toSorted((a, b) => Buffer.compare(a.startKey, b.startKey)))
+  for (const file of meta.files.toSorted((a, b) => compareBytes(a.startKey, b.startKey)))
     await readSst(backup, file, compare);
   if (actual !== undefined) throw mismatch(actual.key, 'is not in the backup');
 }

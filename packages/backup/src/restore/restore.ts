@@ -6,6 +6,7 @@
 
 import {
   clip,
+  compareBytes,
   EMPTY_BYTES,
   equalBytes,
   fromUtf8,
@@ -157,7 +158,7 @@ export class BackupRestore {
       if (group === undefined) groups.set(key, { ...range, files: [file] });
       else group.files.push(file);
     }
-    return [...groups.values()].sort((a, b) => Buffer.compare(a.startKey, b.startKey));
+    return [...groups.values()].sort((a, b) => compareBytes(a.startKey, b.startKey));
   }
 
   /** This is best effort: an unreachable or restarted store has no limit. */

@@ -14,6 +14,7 @@
  */
 
 import {
+  compareBytes,
   describeError,
   EMPTY_BYTES,
   earlierEnd,
@@ -340,7 +341,7 @@ function firstFiles({ first, log }: Chain, range: KeyRange): KeyRange {
   );
   const files = first.meta.files.filter((file) => rangesOverlap(file, range));
   let bytes = 0;
-  for (const { totalBytes, endKey } of files.sort((a, b) => Buffer.compare(a.startKey, b.startKey))) {
+  for (const { totalBytes, endKey } of files.sort((a, b) => compareBytes(a.startKey, b.startKey))) {
     bytes += totalBytes;
     if (bytes >= stepBytes && isBeforeEnd(range.startKey, endKey))
       return { startKey: range.startKey, endKey: earlierEnd(endKey, range.endKey) };

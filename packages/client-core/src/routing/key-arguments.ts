@@ -62,7 +62,7 @@ export function rangeOf(keys: KeySpace, { prefix, start, end }: KeySelector): St
   const first = keys.storeKey(toBytes(prefix));
   const lower = laterStart(range.start, first);
   const upper = earlierEnd(range.end, prefixEnd(first));
-  return { start: lower, end: upper.length > 0 && Buffer.compare(lower, upper) > 0 ? lower : upper };
+  return { start: lower, end: upper.length > 0 && compareBytes(lower, upper) > 0 ? lower : upper };
 }
 
 /** Converts the arguments of `deleteRange`. A missing bound is an error, because it would widen the deletion. */

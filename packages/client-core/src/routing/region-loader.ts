@@ -2,7 +2,7 @@
  * Loads uncached regions from PD. Concurrent cache misses share responses: each response serves every waiter that it
  * covers, so a cold start with a thousand keys in one region costs only a few PD requests.
  */
-import { fromLatin1, latin1 } from '@tessera/base';
+import { compareBytes, fromLatin1, latin1 } from '@tessera/base';
 import type { PdCallOptions, PdClient, PdRegion } from '@tessera/pd-client';
 import type { CachedRegion, RegionCache } from './region-cache.ts';
 
@@ -142,7 +142,7 @@ export class RegionLoader {
   async #askBefore(key: string, options: PdCallOptions): Promise<PdRegion | undefined> {
     const probe = fromLatin1(key === '' ? BEYOND_KEYS : key);
     const found = await this.#pd.getRegion(probe, options);
-    if (found === undefined || Buffer.compare(found.region.startKey, probe) !== 0) return found;
+    if (found === undefined || compareBytes(found.region.startKey, probe) !== 0) return found;
     return await this.#pd.getPrevRegion(probe, options);
   }
 }

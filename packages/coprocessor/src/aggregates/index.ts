@@ -1,5 +1,6 @@
 /** Builds the aggregate functions of a plan. */
 
+import { compareBytes } from '@tessera/base';
 import { type Arithmetic, DECIMALS, REALS } from '@tessera/datum/arithmetic';
 import type { Budget } from '@tessera/datum/budget';
 import type { EvalContext } from '@tessera/datum/context';
@@ -87,7 +88,7 @@ const extremum =
     if (returns.evalType !== argument.type.evalType) throw unexpected(returns);
     const type = returns.evalType === 'Bytes' ? returns : argument.type;
     // MIN and MAX compare enums by name, whereas ORDER BY compares them by number.
-    const byName: RowOrder = (a, i, b, j) => Buffer.compare((a.get(i) as EnumValue).name, (b.get(j) as EnumValue).name);
+    const byName: RowOrder = (a, i, b, j) => compareBytes((a.get(i) as EnumValue).name, (b.get(j) as EnumValue).name);
     const order = type.evalType === 'Enum' ? byName : valueOrderOf(type.evalType, type);
     return { columns: [returns], argument, states: new Extrema(type.evalType, order, sign) };
   };

@@ -3,6 +3,7 @@
  * region are returned in `SelectResponse.intermediate_outputs`, and the client looks them up itself.
  */
 
+import { compareBytes } from '@tessera/base';
 import { OBJECT_BYTES, type Work } from '@tessera/datum/budget';
 import { ByteSink } from '@tessera/datum/byte-sink';
 import type { EvalContext } from '@tessera/datum/context';
@@ -110,7 +111,7 @@ export class IndexLookUp implements Executor {
       this.#left.push(new Batch(schema, columns, Int32Array.from(left), false));
     } else entries.release();
     if (keys.length === 0) return undefined;
-    const ranges = keys.sort(Buffer.compare).map((key) => ({ start: key, end: keyAfter(key) }));
+    const ranges = keys.sort(compareBytes).map((key) => ({ start: key, end: keyAfter(key) }));
     return watch(
       new TableScan(table, new RangeScanner(reader, ranges, false, true, context.budget), reader, context.budget),
     );

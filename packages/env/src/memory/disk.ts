@@ -2,7 +2,9 @@
  * An in-memory file system that tracks what would survive a power loss: file contents as of the last `sync`, and
  * directory entries as of the last `syncDirectory`. `afterCrash()` returns that state. Unsynced data never survives.
  */
+
 import { posix, sep } from 'node:path';
+import { compareBytes } from '@tessera/base';
 import { DiskError } from '../faults.ts';
 import type { Clock, Disk, DiskFile, FileStat, OpenMode } from '../ports.ts';
 import { BadSectors } from './bad-sectors.ts';
@@ -302,7 +304,7 @@ export class MemoryDisk implements Disk {
   async list(path: string): Promise<string[]> {
     this.#begin('list', path);
     const names = [...this.#directory('list', path).entries.keys()].map((name) => Buffer.from(name));
-    return names.sort(Buffer.compare).map((name) => name.toString());
+    return names.sort(compareBytes).map((name) => name.toString());
   }
 
   async makeDirectory(path: string): Promise<void> {

@@ -1,5 +1,7 @@
 /** The `open` flags and the file name order that both Node implementations of the disk port share. */
+
 import { constants } from 'node:fs';
+import { compareBytes } from '@tessera/base';
 import type { OpenMode } from '../ports.ts';
 
 export const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
@@ -18,6 +20,6 @@ export const DIRECTORY_SYNC_FLAGS: number =
 export function sortedNames(names: readonly string[]): string[] {
   return names
     .map((name) => Buffer.from(name))
-    .sort(Buffer.compare)
+    .sort(compareBytes)
     .map((name) => name.toString());
 }

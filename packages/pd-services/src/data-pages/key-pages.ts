@@ -2,6 +2,7 @@
 
 import { type HttpUser, readablePrefixes } from '@tessera/access';
 import {
+  compareBytes,
   EMPTY_BYTES,
   earlierEnd,
   ignoreFault,
@@ -171,10 +172,10 @@ export function readableParts(user: HttpUser | undefined, keyspace: Uint8Array, 
     : granted.filter((prefix) => startsWith(prefix, keyspace)).map((prefix) => prefix.subarray(keyspace.length));
   const parts: KeySpan[] = [];
   let from = start;
-  for (const prefix of prefixes.sort(Buffer.compare)) {
+  for (const prefix of prefixes.sort(compareBytes)) {
     const after = prefixEnd(prefix);
     const part = {
-      start: Buffer.compare(prefix, from) > 0 ? prefix : from,
+      start: compareBytes(prefix, from) > 0 ? prefix : from,
       end: earlierEnd(after, end),
     };
     if (!isBeforeEnd(part.start, part.end)) continue;

@@ -1,4 +1,5 @@
 /** One member's view of the PD cluster: its members, its leader, and which members are healthy. */
+import { compareBytes } from '@tessera/base';
 import * as pdpb from '@tessera/proto/pdpb';
 import { sharesUrl } from '../config/config.ts';
 import type { Command } from '../state/commands.ts';
@@ -83,5 +84,5 @@ export class Group {
 }
 
 function sameMember(known: pdpb.Member | undefined, self: pdpb.Member): boolean {
-  return known !== undefined && Buffer.compare(pdpb.Member.encode(known), pdpb.Member.encode(self)) === 0;
+  return known !== undefined && compareBytes(pdpb.Member.encode(known), pdpb.Member.encode(self)) === 0;
 }

@@ -8,7 +8,7 @@
  *
  * The store uses no clock and no disk, and returns errors as values.
  */
-import { assert, EMPTY_BYTES, must, partitionPoint } from '@tessera/base';
+import { assert, compareBytes, EMPTY_BYTES, must, partitionPoint } from '@tessera/base';
 import { OrderedMap } from './ordered-map.ts';
 
 const FIRST_REVISION = 1; // DRAWN: 2_147_483_630, 4_294_967_280
@@ -300,6 +300,6 @@ function compareBy(target: SortTarget, a: KeyVersion, b: KeyVersion): number {
     case 'mod':
       return a.modRevision - b.modRevision;
     case 'value':
-      return Buffer.compare(a.value, b.value);
+      return compareBytes(a.value, b.value);
   }
 }

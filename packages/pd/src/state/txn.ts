@@ -5,7 +5,7 @@
  * `checkTxn` rejects requests that are invalid in any state, before they are proposed. `applyTxn` runs inside the state
  * machine and rejects requests that the current state does not allow. A rejected transaction changes nothing.
  */
-import { copyBytes, EMPTY_BYTES, fromLatin1, latin1 } from '@tessera/base';
+import { compareBytes, copyBytes, EMPTY_BYTES, fromLatin1, latin1 } from '@tessera/base';
 import * as etcd from '@tessera/proto/etcdserverpb';
 import type * as mvccpb from '@tessera/proto/mvccpb';
 import type { Leases } from './leases.ts';
@@ -289,7 +289,7 @@ function matches(compare: etcd.Compare, version: KeyVersion | undefined): boolea
   let difference: number;
   switch (compare.target) {
     case etcd.Compare_CompareTarget.VALUE:
-      difference = Buffer.compare(version?.value ?? EMPTY_BYTES, union?.kind === 'value' ? union.value : EMPTY_BYTES);
+      difference = compareBytes(version?.value ?? EMPTY_BYTES, union?.kind === 'value' ? union.value : EMPTY_BYTES);
       break;
     case etcd.Compare_CompareTarget.CREATE:
       difference = (version?.createRevision ?? 0) - (union?.kind === 'createRevision' ? union.value : 0);

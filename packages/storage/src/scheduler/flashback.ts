@@ -10,7 +10,7 @@
  * Our client holds a range fence instead, which leaves the other keys of the region available. It sends only the second
  * command, which then needs neither the region's state nor a lock.
  */
-import { describeError, equalBytes, type KeyRange } from '@tessera/base';
+import { compareBytes, describeError, equalBytes, type KeyRange } from '@tessera/base';
 import { txnDataKey } from '@tessera/codec';
 import type { DataRange } from '@tessera/engine';
 import type { StorageApi } from '../common/api-check.ts';
@@ -194,8 +194,8 @@ async function read<T>(
   const answered = await walk.read((reader, { lower, upper }) => {
     const [from, to] = [txnDataKey(startKey), txnDataKey(endKey)];
     return operation(reader, {
-      lower: startKey.length > 0 && Buffer.compare(from, lower) > 0 ? from : lower,
-      upper: endKey.length > 0 && Buffer.compare(to, upper) < 0 ? to : upper,
+      lower: startKey.length > 0 && compareBytes(from, lower) > 0 ? from : lower,
+      upper: endKey.length > 0 && compareBytes(to, upper) < 0 ? to : upper,
     });
   });
   if ('failure' in answered) throw new Ended(asOutcome(answered.failure));

@@ -1,6 +1,6 @@
 /** Reads that a plan performs in the stores: scans of a key, lookups of many rows, and counts for the planner. */
 
-import { EMPTY_BYTES, latin1, successor } from '@tessera/base';
+import { compareBytes, EMPTY_BYTES, latin1, successor } from '@tessera/base';
 import { type StoreRange, sortedDistinct } from '@tessera/client-core';
 import { RequestRejectedError } from '@tessera/client-core/errors';
 import { type FieldType, readRows, type Value } from '@tessera/datum';
@@ -107,7 +107,7 @@ export async function countKeys(
 }
 
 function sortedRanges(ranges: readonly StoreRange[]): StoreRange[] {
-  return ranges.toSorted((a, b) => Buffer.compare(a.start, b.start));
+  return ranges.toSorted((a, b) => compareBytes(a.start, b.start));
 }
 
 /**

@@ -1,5 +1,7 @@
 /** Stores constant defaults with a table, for `createTable` and for imports, which also bring the constraints of a description. */
+
 import { crc32 } from 'node:zlib';
+import { offHeap } from '@tessera/base';
 import type { TxnContext } from '@tessera/client-core';
 import { readStored } from '../catalog/catalog.ts';
 import { createLinked } from '../catalog/references.ts';
@@ -90,7 +92,7 @@ export function rowCheckOf(
       if (!omitted.columns.some((one) => columns.includes(one) && isUnknown(one)) && check.test(values) === false)
         throw bound.failedCheck(check, values);
     }
-    const checksum = crc32(omitted.columns.map(({ id }) => id).join(), crc32(layout.rowValue(values)));
+    const checksum = crc32(omitted.columns.map(({ id }) => id).join(), crc32(offHeap(layout.rowValue(values))));
     return { key, checksum, missing: omitted.required?.name };
   };
 }

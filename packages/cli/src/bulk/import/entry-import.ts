@@ -1,6 +1,6 @@
 /** `tessera import --app` sets the entries of files that `tessera export --app` has written, in ordinary transactions. */
 import { crc32 } from 'node:zlib';
-import { describeError, plural } from '@tessera/base';
+import { describeError, offHeap, plural } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { sharedServicesOf } from '@tessera/client/extension';
 import { JsonParser, shown, TextFile, Warnings } from '@tessera/file-formats';
@@ -100,7 +100,7 @@ async function* readBatches(
           file: index,
           line,
           sizeBytes: record.length,
-          checksum: crc32(`${expiresAtMs}`, crc32(record)),
+          checksum: crc32(`${expiresAtMs}`, crc32(offHeap(record))),
         });
         batch.push(entry);
         isEmpty = false;

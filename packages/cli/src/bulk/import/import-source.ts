@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import type { Pair } from '@tessera/backup';
-import { fromHex } from '@tessera/base';
+import { fromHex, offHeap } from '@tessera/base';
 import {
   csvRecords,
   FORMATS,
@@ -101,7 +101,7 @@ export class ImportSource {
           const sizeBytes = pair.key.length + pair.value.length;
           this.pairs++;
           this.bytes += sizeBytes;
-          keys?.add(pair.key, { file: index, line: record.line, sizeBytes, checksum: crc32(pair.value) });
+          keys?.add(pair.key, { file: index, line: record.line, sizeBytes, checksum: crc32(offHeap(pair.value)) });
           return pair;
         });
       }

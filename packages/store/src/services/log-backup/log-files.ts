@@ -8,7 +8,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { concatBytes, SerialQueue, toHex, utf8 } from '@tessera/base';
+import { compareBytes, concatBytes, SerialQueue, toHex, utf8 } from '@tessera/base';
 import {
   CodecError,
   Crc64Xor,
@@ -303,8 +303,8 @@ function* partsOf(region: Region, cf: Part['cf'], events: Uint8Array): Generator
     if (ts < part.minTs) part.minTs = ts;
     if (ts > part.maxTs) part.maxTs = ts;
     if (startTs < part.minStartTs) part.minStartTs = startTs;
-    if (Buffer.compare(key, part.startKey) < 0) part.startKey = key.slice();
-    if (Buffer.compare(key, part.endKey) > 0) part.endKey = key.slice();
+    if (compareBytes(key, part.startKey) < 0) part.startKey = key.slice();
+    if (compareBytes(key, part.endKey) > 0) part.endKey = key.slice();
     if (part.events.length < PART_BYTES) continue;
     open.delete(tableId);
     yield part;

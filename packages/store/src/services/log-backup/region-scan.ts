@@ -55,7 +55,7 @@ export async function* scanRegion(
   }
   if (!raw) return;
   const { lower, upper } = within(whole, { lower: RAW_FROM, upper: RAW_TO });
-  if (Buffer.compare(lower, upper) >= 0) return;
+  if (compareBytes(lower, upper) >= 0) return;
   for (let from: Uint8Array | undefined = lower; from !== undefined;) {
     const start: Uint8Array = from;
     const found: { readonly key: Uint8Array; readonly value: Uint8Array }[] = [];
@@ -87,7 +87,7 @@ function contains({ lower, upper }: DataRange, key: Uint8Array): boolean {
 
 function within(outer: DataRange, range: DataRange = outer): DataRange {
   return {
-    lower: Buffer.compare(range.lower, outer.lower) > 0 ? range.lower : outer.lower,
-    upper: Buffer.compare(range.upper, outer.upper) < 0 ? range.upper : outer.upper,
+    lower: compareBytes(range.lower, outer.lower) > 0 ? range.lower : outer.lower,
+    upper: compareBytes(range.upper, outer.upper) < 0 ? range.upper : outer.upper,
   };
 }
