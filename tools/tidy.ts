@@ -84,6 +84,11 @@ const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string; read
     why: 'an argument may come from another realm; use isBytes of @tessera/base',
     except: /^(?!packages\/(client|kv|kv-format|embedded|backup)\/)|\/testing\/|\.(test\.ts|md)$/,
   },
+  {
+    pattern: /\bBuffer\.compare\(/,
+    why: 'a short array can abort the process in this call; use compareBytes of @tessera/base',
+    except: /^(?!packages\/)|\/(base\/src\/bytes|byte-source)\.ts$|\/testing\/|\.(test\.ts|fuzz\.ts|bench\.ts|md)$/,
+  },
   { pattern: /@ts-(ignore|nocheck)/, why: 'fix the type, or say @ts-expect-error with the reason' },
   {
     pattern: /\b([Ff]acts|[Ff]eatures|(DESIGN|STYLE)\.md),? (sections? )?\d/,
