@@ -1,5 +1,5 @@
 /** Work that stays open for many minutes must hold GC back for that time, and no longer. */
-import { CLIENT_HOLD_TTL_SECONDS, composeTimestamp } from '@tessera/codec';
+import { CLIENT_HOLD_PREFIX, CLIENT_HOLD_TTL_SECONDS, composeTimestamp } from '@tessera/codec';
 import type { AppProcess } from './app-process.ts';
 import { keysOf } from './ordered-calls.ts';
 import { CLIENT_PREFIX, expect, type QuietCheck } from './part.ts';
@@ -45,8 +45,10 @@ export const checkLongRead: QuietCheck = async (app, other, prng) => {
   const toTs = await pd.getTimestamp();
   const awaitHold = async (isWanted: boolean, when: string): Promise<void> => {
     for (const sinceMs = app.nowMs; ; await other.sleep(POLL_MS)) {
+      // The watches of an idle database may have a barrier at a similar timestamp.
       const holds = (await pd.getGcState()).gcBarriers.filter(
-        ({ barrierTs }) => barrierTs >= fromTs && barrierTs < toTs,
+        ({ barrierId, barrierTs }) =>
+          barrierId.startsWith(CLIENT_HOLD_PREFIX) && barrierTs >= fromTs && barrierTs < toTs,
       );
       if (isWanted ? holds.some(({ ttlSeconds }) => ttlSeconds > CLIENT_HOLD_TTL_SECONDS / 2n) : holds.length === 0)
         return;
