@@ -72,13 +72,13 @@ export const APP_MUTANTS: readonly Mutant[] = [
   {
     name: 'transaction-overtakes',
     what: 'a transaction commits before an earlier write of its keys, which then undoes it',
-    scenario: 'cluster',
+    scenario: 'embedded',
     apply: () => replace(Latches.prototype, 'writeBefore', () => undefined),
   },
   {
     name: 'abort-forgotten',
     what: 'later calls on a key do not wait for the request of an aborted write',
-    scenario: 'cluster',
+    scenario: 'aborts',
     apply: () =>
       replace(Latches.prototype, 'run', function (this: Latches, kind, keys, work, ...rest) {
         return run.call(this, kind, keys, (latch) => work(latch).catch(withoutRequests), ...rest) as ReturnType<

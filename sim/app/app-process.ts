@@ -136,7 +136,7 @@ export class AppProcess {
 
   /** Sometimes returns a timeout or an abort that is likely to interrupt the call. */
   drawLimits(prng: Prng): Limits {
-    if (this.isCalm || prng.chance(0.8)) return {};
+    if (this.isCalm || prng.chance(1 - (this.run.scenario.limitShare ?? 0.2))) return {};
     const ms = prng.pick([1, 3, 10, 50]) * (1 + prng.float());
     if (!this.isPatient && prng.chance(0.5)) return { timeoutMs: ms };
     this.causes.add('abort');

@@ -46,6 +46,18 @@ export const APP_SCENARIOS = {
       'gc.enable-compaction-filter': true,
     },
   },
+  aborts: {
+    ...APPLICATION,
+    about: 'overlapping raw calls that time out or are aborted',
+    isDrawn: false,
+    stores: [1, 1],
+    parts: ['raw'],
+    faults: {},
+    orders: { split: 1 },
+    orderEveryMs: 5000,
+    callEveryMs: 20,
+    limitShare: 0.7,
+  },
   flashbacks: {
     ...EMBEDDED,
     about: 'flashbacks of an embedded database next to large transactions, with scarce memory',

@@ -76,6 +76,8 @@ export interface Scenario extends Rates {
   readonly budgetKib?: readonly number[];
   /** The probability that a reservation of memory is denied at first. Whole-product runs. Default 0. */
   readonly memoryDenials?: number;
+  /** The share of an application's calls that have a short timeout or are aborted, among those that can. */
+  readonly limitShare?: number;
   /** The possible shares of the product's thresholds that get a drawn value (`runner/thresholds.ts`). */
   readonly thresholdShares: readonly number[];
   /** The source files whose thresholds most seeds draw, because their intervals are longer than a run. */

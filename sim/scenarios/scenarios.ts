@@ -177,6 +177,18 @@ export const SCENARIOS = {
     orderEveryMs: 500,
   },
   counters: { ...TXN, load: 'counters', about: 'pessimistic transactions: counters that are locked and raised' },
+  'handover-lists': {
+    ...TXN,
+    load: 'lists',
+    isDrawn: false,
+    about:
+      'few reads and async commits while leadership is handed over, so that a new leader has seen no recent timestamp',
+    faults: { 'slow-link': 1 },
+    orderEveryMs: 150,
+    callEveryMs: 200,
+    stores: [3, 3],
+    orders: { transfer: 12, scatter: 1 },
+  },
   handover: {
     ...TXN,
     load: 'counters',

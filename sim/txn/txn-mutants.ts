@@ -47,7 +47,7 @@ export const TXN_MUTANTS: readonly Mutant[] = [
   {
     name: 'max-ts-unsynced',
     what: 'a new leader ignores the timestamps at which its predecessor served reads',
-    scenario: 'lists',
+    scenario: 'handover-lists',
     apply: () => {
       const undo = onObservers((observer) => {
         const changed = observer.leaderChanged.bind(observer);
