@@ -41,7 +41,6 @@ interface Part {
  * fully applied leaders do not currently cover the key space exactly once.
  */
 export async function dumpLeaders(stores: Iterable<StoreView>): Promise<MvccDump | undefined> {
-  // biome-ignore lint/style/noRestrictedGlobals: the simulator runs only on Node.js 26
   using snapshots = new DisposableStack();
   const parts: Part[] = [];
   for (const { store } of stores) {
