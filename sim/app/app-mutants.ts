@@ -24,7 +24,7 @@ export const APP_MUTANTS: readonly Mutant[] = [
   {
     name: 'locks-collected',
     what: 'a stalled transaction locks its keys although GC has removed the deletions that it conflicts with',
-    scenario: 'embedded',
+    scenario: 'oversleeping',
     apply: () => replace(GcThreshold.prototype, 'rejectionOfLocks', () => undefined),
   },
   {

@@ -58,6 +58,16 @@ export const APP_SCENARIOS = {
     callEveryMs: 20,
     limitShare: 0.7,
   },
+  oversleeping: {
+    ...EMBEDDED,
+    about: 'transactions of an embedded database that stall until GC has removed what they conflict with',
+    isDrawn: false,
+    parts: ['slots', 'gc'],
+    faults: { pause: 1 },
+    faultEveryMs: 20_000,
+    callEveryMs: 100,
+    hurried: ['gc-worker.ts', 'gc-holds.ts'],
+  },
   flashbacks: {
     ...EMBEDDED,
     about: 'flashbacks of an embedded database next to large transactions, with scarce memory',

@@ -39,16 +39,20 @@ const WORKS: readonly Work[] = [
 export const checkLongRead: QuietCheck = async (app, other, prng) => {
   const { pd } = other.client;
   app.run.causes.add('gc');
+  // Killed processes and the watches of an idle database leave barriers, which may have similar timestamps.
+  const earlier = new Map((await pd.getGcState()).gcBarriers.map(({ barrierId, barrierTs }) => [barrierId, barrierTs]));
   // A hold may also cover work that began up to a second earlier.
   const fromTs = (await pd.getTimestamp()) - composeTimestamp(1100, 0);
   const end = await prng.pick(WORKS)(app);
   const toTs = await pd.getTimestamp();
   const awaitHold = async (isWanted: boolean, when: string): Promise<void> => {
     for (const sinceMs = app.nowMs; ; await other.sleep(POLL_MS)) {
-      // The watches of an idle database may have a barrier at a similar timestamp.
       const holds = (await pd.getGcState()).gcBarriers.filter(
         ({ barrierId, barrierTs }) =>
-          barrierId.startsWith(CLIENT_HOLD_PREFIX) && barrierTs >= fromTs && barrierTs < toTs,
+          barrierId.startsWith(CLIENT_HOLD_PREFIX) &&
+          earlier.get(barrierId) !== barrierTs &&
+          barrierTs >= fromTs &&
+          barrierTs < toTs,
       );
       if (isWanted ? holds.some(({ ttlSeconds }) => ttlSeconds > CLIENT_HOLD_TTL_SECONDS / 2n) : holds.length === 0)
         return;
