@@ -21,7 +21,7 @@ import type { ConcurrencyManager } from './concurrency-manager.ts';
 
 /** The cost of a lookup or a seek, in rows of a scan. */
 const SEEK_ROWS = 8;
-/** After this many rows, the scan seeks past the remaining versions of an unchanged key. */
+/** After this many rows, the scan saves its position, and seeks past the remaining versions of an unchanged key. */
 const SKIP_EVERY_ROWS = 64; // DRAWN: 1, 2
 
 /** What remains of a range in one column family. */
@@ -39,7 +39,7 @@ export class ChangeSearch {
   readonly #foundMax: number;
   /** User keys, by their latin1 data keys. A step that misses a block finds its last key again. */
   readonly #found = new Map<string, Uint8Array>();
-  /** The number of rows that have been examined. */
+  /** The number of rows that have been examined, without those that a miss would make it examine again. */
   progress = 0;
 
   /** `region` limits the ranges. The locks of the transaction `ownTs` are ignored. */
@@ -127,6 +127,10 @@ export class ChangeSearch {
   /** Returns whether it has reached the end of `part` before the progress `end`. */
   #scan(reader: MvccReader, part: Part, end: number): boolean {
     using rows = txnIterator(reader.snapshot, part.cf, { lower: part.lower, upper: part.upper });
+    let passed = 0;
+    // Descending timestamps almost always belong to one key, and are cheaper to detect.
+    let descents = 0;
+    let lastTs = 0n;
     for (rows.seekToFirst(); rows.valid && !this.isFull;) {
       const row = rows.key();
       const commitTs = part.cf === CF.write ? timestampOfKey(row) : undefined;
@@ -135,14 +139,19 @@ export class ChangeSearch {
         if (this.#isPending(row, rows.value())) this.#add(row);
       } else if (!isOld && commitTs <= this.#view.ts && changesValue(decodeWriteRecord(rows.value())))
         this.#add(row.subarray(0, -TIMESTAMP_BYTES));
-      if (++this.progress % SKIP_EVERY_ROWS !== 0) {
+      descents = isOld && commitTs < lastTs ? descents + 1 : 0;
+      lastTs = commitTs ?? 0n;
+      if (++passed < SKIP_EVERY_ROWS && descents < SEEK_ROWS) {
         rows.next();
         continue;
       }
+      this.progress += passed;
+      passed = descents = 0;
       part.lower = successor(isOld ? versionedKey(row.subarray(0, -TIMESTAMP_BYTES), 0n) : row);
       if (this.progress >= end) return compareBytes(part.lower, part.upper) >= 0;
       rows.seek(part.lower);
     }
+    this.progress += passed;
     return true;
   }
 
