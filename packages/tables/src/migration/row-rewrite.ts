@@ -68,7 +68,7 @@ const UNLOCKED_ROWS_MAX = 256;
 /** This leaves room in a transaction for rows that grow, and for their index entries. */
 export const BATCH_BYTES = 4 * 1024 * 1024;
 /** A batch calls no further callback after this time, so that a slow one loses little work to a writer or a crash. */
-export const BATCH_MS = 1000;
+export const BATCH_MS = 1000; // DRAWN: 50
 /** The longest time for which a batch waits for callbacks while writers wait for its locks. */
 const LOCKED_MS = 2000;
 /** The step fails if this many batches in a row cannot change their first row. */
