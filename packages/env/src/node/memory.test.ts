@@ -24,7 +24,7 @@ test('memory: reports the limit and usage, divides them among stores, and collec
 
 const hasGlibc = 'glibcVersionRuntime' in (process.report.getReport() as { header: object }).header;
 
-test('memory: a full collection returns the pages between live buffers', { skip: !hasGlibc && 'needs glibc' }, () => {
+test('memory: only a server returns the pages between live buffers', { skip: !hasGlibc && 'needs glibc' }, () => {
   const script = `import { nodeMemory } from ${JSON.stringify(import.meta.resolve('./memory.ts'))};
     const memory = nodeMemory(1);
     const buffers = Array.from({ length: 4096 }, () => new Uint8Array(32 * 1024).fill(1));
@@ -32,10 +32,14 @@ test('memory: a full collection returns the pages between live buffers', { skip:
     for (let i = 0; i < buffers.length; i++) if (i % 8 !== 7) buffers[i] = undefined;
     memory.collect();
     console.log(before - memory.usedBytes());
+    memory.allowCollections();
+    memory.collect();
+    console.log(before - memory.usedBytes());
     globalThis.kept = buffers;`;
   const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' });
   assert.equal(stderr, '');
-  assert.ok(Number(stdout) > 2 ** 26, `${stdout.trim()} bytes were returned`);
+  const [inApplication, inServer] = stdout.split('\n').map(Number) as [number, number];
+  assert.ok(inApplication < 2 ** 26 && inServer > 2 ** 26, `${inApplication} and ${inServer} bytes were returned`);
 });
 
 test('memory: received buffers are collected after enough bytes have arrived', async () => {

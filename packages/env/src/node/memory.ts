@@ -28,7 +28,7 @@ export function nodeMemory(loops: number): Memory {
     usedBytes,
     collect(generation): void {
       collectGarbage(generation);
-      if (generation === undefined) releaseFreePages();
+      if (generation === undefined && mayCollect()) releaseFreePages();
     },
     requestCollection,
     received,
@@ -86,7 +86,10 @@ export function collectGarbage(generation?: 'young'): void {
 
 let trim: (() => unknown) | undefined;
 
-/** Without `malloc_trim`, glibc releases only the top of its heap, and the free pages below stay resident. */
+/**
+ * Without `malloc_trim`, glibc releases only the top of its heap, and the free pages below stay resident. An application
+ * keeps them, because their reuse would count as growth, and almost double the collections of its large heap.
+ */
 function releaseFreePages(): void {
   trim ??= trimmer();
   trim();
