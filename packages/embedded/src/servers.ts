@@ -40,6 +40,8 @@ const STORE_DEFAULTS = {
   'raft-engine.memory-limit': '8MiB',
   // Each write occupies one of the four threads that the application has for file operations.
   'raft-engine.max-concurrent-writes': 1,
+  // Compression would cost the application's thread more than the shorter writes save, and the log is soon truncated.
+  'raft-engine.batch-compression-threshold': '0KiB',
   // Garbage in blob files counts toward the bound on the directory's size.
   'rocksdb.defaultcf.titan.discardable-ratio': 0.25,
 } as const;
