@@ -132,7 +132,26 @@ test('raft: malformed messages are rejected and change nothing', () => {
   const termless = newMessage(MessageType.MsgHeartbeat, 2, 1, 0);
   const empty = newMessage(MessageType.MsgPropose, 2, 1, 0);
   const aimless = newMessage(MessageType.MsgReadIndex, 2, 1, 0);
-  for (const message of [hole, backwards, future, second, garbage, odd, termless, empty, aimless]) {
+  const lastTerm = newMessage(MessageType.MsgTimeoutNow, 2, 1, Number.MAX_SAFE_INTEGER);
+  const endless = (['index', 'term'] as const).map((field) => {
+    const message = newMessage(MessageType.MsgSnapshot, 2, 1, 9);
+    const fields = { index: 9, term: 9, confState: voters(1, 2, 3), [field]: Number.MAX_SAFE_INTEGER };
+    message.snapshot = Object.assign(new Snapshot(), { metadata: Object.assign(new SnapshotMetadata(), fields) });
+    return message;
+  });
+  for (const message of [
+    hole,
+    backwards,
+    future,
+    second,
+    garbage,
+    odd,
+    termless,
+    empty,
+    aimless,
+    lastTerm,
+    ...endless,
+  ]) {
     assert.equal(raft.step(message), 'malformed');
   }
   assert.equal(raft.step(newMessage(MessageType.MsgHup, 2, 1, raft.term)), 'local-message');

@@ -21,8 +21,14 @@ import {
 import { handleAppendResponse, handleHeartbeatResponse, handlePropose, handleReadIndex, transferTo } from './leader.ts';
 import { type LogLoss, type Message, MessageType, NONE, newMessage, type StepResult } from './types.ts';
 
+/** No group reaches this term or index. Counting on from a higher one could exceed the 53 bits of a stored number. */
+const COUNTER_MAX = 2 ** 52;
+
 export function step(core: RaftCore, message: Message): StepResult {
   const { msgType } = message;
+  const snapshot = message.snapshot?.metadata;
+  if (message.term > COUNTER_MAX || (snapshot && Math.max(snapshot.index, snapshot.term) > COUNTER_MAX))
+    return 'malformed';
   // Client requests forwarded by a follower have no term.
   if (msgType === MessageType.MsgPropose) return stepPropose(core, message);
   if (msgType === MessageType.MsgReadIndex) return stepReadIndex(core, message);
