@@ -18,7 +18,7 @@ import {
 import { utf8 } from '@tessera/base';
 import type { Client } from '@tessera/client';
 import { physicalMsOf } from '@tessera/codec';
-import { GrpcClient } from '@tessera/grpc';
+import { GrpcClient, GrpcError, Status } from '@tessera/grpc';
 import { BackupRequest } from '@tessera/proto/backup';
 import { ImportSST } from '@tessera/proto/import_sstpb';
 import { type ModelCluster, simulate } from './backup-model-cluster.ts';
@@ -241,6 +241,24 @@ test('a restore onto a full store fails after one download request, and resumes 
     await target.close();
     await target.open();
     assert.equal((await restore(target.client(), location)).resumed, true);
+    assert.deepEqual(await contentsOf(target), { a: '1' });
+  }));
+
+test('a restore continues if a store is unreachable when it switches the import mode', (t) =>
+  simulate(async (simulation, open) => {
+    const [client, target] = [(await open('V1')).client(), await open('V1')];
+    await put(client, { a: '1' });
+    const location = simulation.newLocation('full');
+    await backup(client, location);
+    const { unary } = GrpcClient.prototype;
+    let switches = 0;
+    t.mock.method(GrpcClient.prototype, 'unary', async function (this: GrpcClient, ...args: Parameters<typeof unary>) {
+      if (args[0].path !== ImportSST.SwitchMode.path) return await unary.apply(this, args);
+      switches++;
+      throw new GrpcError(Status.UNAVAILABLE, 'connection refused');
+    });
+    await restore(target.client(), location);
+    assert.ok(switches >= 2);
     assert.deepEqual(await contentsOf(target), { a: '1' });
   }));
 

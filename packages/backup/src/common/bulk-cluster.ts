@@ -349,11 +349,11 @@ export class BulkCluster implements Disposable {
 }
 
 /** A transient failure, after which the request is repeated. */
-export class Retry extends Error {
+export class Retry extends TesseraError {
   readonly why: unknown;
 
   constructor(why: unknown) {
-    super(typeof why === 'string' ? why : describeError(why));
+    super('Backup:Failed', typeof why === 'string' ? why : describeError(why));
     this.why = why;
   }
 }
