@@ -66,12 +66,13 @@ export class RangeCommands implements Part {
     else await this.#use(() => this.#write(app, prng));
   }
 
-  /** Only a reader that a deletion has overtaken, and the users of a range that is half changed, may be refused. */
+  /** Only a reader that a deletion or a restore has overtaken, and the users of a range that is half changed, may be refused. */
   async #use(work: () => Promise<unknown>): Promise<void> {
     const settled = this.#settled;
     await work().catch((error: unknown) => {
       const text = describeError(error);
-      const isExcused = RANGE_DELETED.isIn(text) || text.includes('has changed only a part of this key range');
+      const isOvertaken = RANGE_DELETED.isIn(text) || text.includes('restored or copied without its earlier history');
+      const isExcused = isOvertaken || text.includes('has changed only a part of this key range');
       if (!isExcused || (settled !== undefined && settled === this.#settled)) throw error;
     });
   }
