@@ -109,11 +109,35 @@ test('access: an unknown token refreshes the user list before it is rejected, bu
     refreshUsers: async () => {
       looks++;
       access.update(encodeUsers([user]));
+      return true;
     },
   });
   assert.ok((await access.identify(from(`Bearer ${token}`))) instanceof Caller);
   assert.ok((await access.identify(from(`Bearer ${token}x`))) instanceof Refusal);
   assert.equal(looks, 1);
+});
+
+test('access: a new token gets a transient error while the user list cannot be fetched', async () => {
+  const { user, token } = await userWithToken('new');
+  let [looks, isReachable] = [0, false];
+  const access: Access = new Access({
+    clock,
+    random,
+    log,
+    clusterTokens: undefined,
+    clusterNames: [],
+    refreshUsers: async () => {
+      looks++;
+      if (isReachable) access.update(encodeUsers([user]));
+      return isReachable;
+    },
+  });
+  for (const found of await Promise.all(Array.from({ length: 20 }, () => access.identify(from(`Bearer ${token}`)))))
+    assert.ok(found instanceof Refusal && found.mayPass);
+  assert.equal(looks, 1, 'the queued attempts do not each wait for PD');
+  isReachable = true;
+  clock.advance(1000);
+  assert.ok((await access.identify(from(`Bearer ${token}`))) instanceof Caller);
 });
 
 test('access: servers authenticate by token or certificate, and users by certificate', async () => {

@@ -33,8 +33,8 @@ export interface AccessOptions {
   readonly clusterTokens: Pick<ClusterTokens, 'accepted' | 'onChange'> | undefined;
   /** The common names of the certificates of stores and PD members. */
   readonly clusterNames: readonly string[];
-  /** Fetches the latest user list. Called for an unknown token, which may have just been created. Never rejects. */
-  readonly refreshUsers?: () => Promise<void>;
+  /** Fetches the latest user list for an unknown token, which may have just been created. Returns false if that fails. */
+  readonly refreshUsers?: () => Promise<boolean>;
   /** Whether a user list is certain to arrive. Until it does, the credentials of users get a transient error. */
   readonly expectsUsers?: boolean;
 }
@@ -51,9 +51,15 @@ export interface Credentials {
 const WRONG_MAX = 10_000;
 /** The maximum number of attempts that queue for hashing. Hashes run one at a time and take 40 ms each. */
 const WAITING_MAX = 100;
+/** After a failed fetch of the user list, unknown tokens do not wait for another one during this time. */
+const REFRESH_PAUSE_MS = 1000;
 
 const WRONG = new Refusal('the token is wrong or was removed');
 const STARTING = new Refusal('the cluster is starting and has not created its users yet: try again', true);
+const UNVERIFIED = new Refusal(
+  'this server does not know the token, and cannot reach PD to verify it: try again',
+  true,
+);
 
 interface Known {
   readonly caller: Caller;
@@ -77,6 +83,7 @@ export class Access {
   readonly #byName = new Map<string, Caller>();
   readonly #listeners: (() => void)[] = [];
   #isListPending: boolean;
+  #refreshFailedMs = Number.NEGATIVE_INFINITY;
   readonly #checks = new SerialQueue();
 
   constructor(options: AccessOptions) {
@@ -182,7 +189,7 @@ export class Access {
     if (waitMs > 0) return tooMany(waitMs);
     const hashOf = (): string | undefined =>
       parts && this.#users.get(parts.user)?.tokens.find(({ id }) => id === parts.id)?.hash;
-    if (parts !== undefined && hashOf() === undefined) await this.#options.refreshUsers?.();
+    if (parts !== undefined && hashOf() === undefined && !(await this.#refresh())) return UNVERIFIED;
     const hash = hashOf();
     const isRight = parts !== undefined && hash !== undefined && (await isSecretOf(hash, parts.secret));
     // The token may have been revoked while it was being hashed.
@@ -191,6 +198,15 @@ export class Access {
     const caller = new Caller(user.name, user.grants);
     this.#known.set(digest, { caller, tokenId: parts.id });
     return caller;
+  }
+
+  /** Returns whether the user list is up to date. */
+  async #refresh(): Promise<boolean> {
+    const { clock, refreshUsers } = this.#options;
+    if (clock.monotonicMs() - this.#refreshFailedMs < REFRESH_PAUSE_MS) return false;
+    if ((await refreshUsers?.()) !== false) return true;
+    this.#refreshFailedMs = clock.monotonicMs();
+    return false;
   }
 
   #refuse(digest: string, source: string, user: string | undefined): Refusal {

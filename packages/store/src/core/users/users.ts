@@ -55,10 +55,11 @@ export class Users {
     const { Access, GrpcGate, HttpGate, STORE_ROUTES, storeRules } = await import('@tessera/access');
     const { StoreCalls, TxnScreen } = await import('./txn-screen.ts');
     const clusterNames = config['security.cluster-cn'];
-    const refreshUsers = async (): Promise<void> => {
-      // If PD does not respond, the current list decides.
-      await users.#fetch({ timeoutMs: LOOK_MS }).catch((error: unknown) => reportUnexpected(log, error, PdError));
-    };
+    const refreshUsers = (): Promise<boolean> =>
+      users.#fetch({ timeoutMs: LOOK_MS }).then(
+        () => true,
+        (error: unknown) => reportUnexpected(log, error, PdError) ?? false,
+      );
     const access = new Access({ ...env, log, clusterTokens, clusterNames, refreshUsers });
     const stores = new StoreCalls({ env, log, pd, credentials });
     const screen = new TxnScreen(stores, pd, env.tasks);
