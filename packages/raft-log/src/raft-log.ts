@@ -277,9 +277,12 @@ export class RaftLog {
     return this.#full.reduce((sum, { payload }) => sum + payload.payloadBytes, this.#pending.payloadBytes);
   }
 
-  /** Bytes that are not durable yet, which the log holds both as entries and in a batch. */
+  /**
+   * Bytes that a flush waits for, which the log holds both as entries and in a batch. Other changes are small, and are not
+   * counted because they stay until the next append, which their memory must not block.
+   */
   get unsyncedBytes(): number {
-    let bytes = this.pendingBytes;
+    let bytes = this.pendingBytes - (this.#pendingDone.length === 0 ? this.#pending.payloadBytes : 0);
     for (const { payload } of this.#inFlight) bytes += payload.payloadBytes;
     return bytes;
   }

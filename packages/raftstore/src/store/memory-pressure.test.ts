@@ -181,3 +181,20 @@ test('memory pressure: a log is truncated past an absent follower when its index
   assert.equal(await valueAt(stores, absent, 'k0'), 'k0');
   await stores.close();
 });
+
+test('memory pressure: a state that waits for the next sync does not keep a follower from accepting a large entry', async () => {
+  const stores = await TestStores.open(OPTIONS);
+  const follower = must(
+    [1, 2, 3].find((id) => stores.nodeOf(leaderOf(stores)) !== stores.node(id)),
+    'a follower',
+  );
+  // The follower stores the new commit index without a sync.
+  assert.equal(await put(stores, 'small'), undefined);
+  await stores.advance(1000);
+  assert.ok(stores.node(follower).store.raftLog.pendingBytes > 0);
+  const value = 'v'.repeat(BUDGET_BYTES / 2);
+  void put(stores, 'large', value);
+  await stores.advance(3000);
+  assert.ok((await valueAt(stores, follower, 'large')) === value, 'the follower has applied the entry');
+  await stores.close();
+});
