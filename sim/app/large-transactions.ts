@@ -2,9 +2,10 @@
  * Transfers among many shared accounts, in every commit mode. Large transactions conflict with each other, and with small
  * ones in any single key. The balances of every snapshot sum to zero, so a lost update or a partial commit shows.
  */
-import { fromUtf8, type Prng, utf8 } from '@tessera/base';
+import { describeError, fromUtf8, type Prng, utf8 } from '@tessera/base';
 import { AlreadyExistsError, type Snapshot, type Transaction } from '@tessera/client';
 import { replicationOf } from '@tessera/client/extension';
+import { RANGE_DELETED } from '@tessera/codec/error-texts';
 import type { AppProcess } from './app-process.ts';
 import { keysOf } from './ordered-calls.ts';
 import { CLIENT_PREFIX, collect, expect, expectEqual, type Part, rejects, type SplitKey } from './part.ts';
@@ -72,9 +73,13 @@ export class LargeTransactions implements Part {
     const audit = this.#audits.get(app);
     const snapshot = audit?.snapshot ?? (await app.client.snapshot());
     this.#audits.delete(app);
-    const values = await (prng.chance(0.7)
-      ? snapshot.batchGet(SHARED)
-      : Promise.all(SHARED.map((key) => snapshot.get(key))));
+    const read = prng.chance(0.7) ? snapshot.batchGet(SHARED) : Promise.all(SHARED.map((key) => snapshot.get(key)));
+    const values = await read.catch((error: unknown) => {
+      // A region that remembers only a few deleted ranges combines them, together with the keys between them.
+      const combines = app.run.draws.made.get('storage/src/fence/fence-steps.ts IDLE_FENCES_MAX') !== undefined;
+      if (!combines || !RANGE_DELETED.isIn(describeError(error))) throw error;
+    });
+    if (values === undefined) return;
     const balances = values.map(balanceOf);
     expectEqual(balances, audit?.balances ?? balances, `the balances in a repeated read at ${snapshot.ts}`);
     this.#audits.set(app, { snapshot, balances });
