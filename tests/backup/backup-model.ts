@@ -79,7 +79,9 @@ function faultsOf({ backups, log }: Chain): string[] {
     if (previous === undefined) continue;
     if (backup.since === 0n) faults.push('is a full backup');
     if (backup.source !== previous.source) faults.push('different cluster');
-    if (backup.scope !== previous.scope) faults.push('different key range');
+    // Raw and transactional keys are separate data sets, so an increment of one may be reported as lacking its base.
+    if (backup.scope.isRaw !== previous.scope.isRaw) faults.push('different key range|base backup');
+    else if (backup.scope !== previous.scope) faults.push('different key range');
     if (backup.since > previous.ts) faults.push('gap');
     if (backup.ts < previous.ts) faults.push('out of order');
     if (!previous.source.continues(previous, backup)) faults.push('another timeline');
